@@ -67,8 +67,8 @@ final class FlushSlotCommand {
     }
 
     /**
-     * Rejects a slot whose data is on another node, or is arriving from there. The command may have waited for the end of a slot migration.
-     * An OK would then claim that the keys are gone, although the other node has them.
+     * Refuses a slot whose data are on another node, or are coming from there. The command may have waited for the end of a slot move.
+     * An OK would then say that the keys are gone, although the other node has them.
      */
     private void requireHere(SlotCall call, int slot) {
         ClusterView view = services.view();
@@ -79,7 +79,7 @@ final class FlushSlotCommand {
         }
     }
 
-    /** The progress of the deletion. Each step deletes some keys of one database, and then yields to other clients. */
+    /** How far the deletion has come. Each step deletes some keys of one database, and then other clients are served. */
     private static final class Flush implements Progress {
 
         private final int slot;
@@ -137,7 +137,7 @@ final class FlushSlotCommand {
     private static void record(Effects effects, SlotStore store, List<Long> records, boolean lazily) {
         effects.request(store.database(), records.size() + 1).arg(lazily ? "UNLINK" : "DEL").slot(store.slot());
         for (long record : records) {
-            // The snapshot of a migrating slot must contain the key before the migration sees its removal.
+            // A snapshot of the slot for a move must contain the key before the move hears of its removal.
             store.keepWithoutValue(record);
             effects.argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
         }

@@ -23,7 +23,7 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** CLUSTER FOLLOW, with which operators and tools let the cluster follow a server, and CLUSTER FOLLOWED for the nodes themselves. */
+/** CLUSTER FOLLOW, with which operators and tools make the cluster replicate an external server, and the internal CLUSTER FOLLOWED. */
 public final class FollowCommands {
 
     private static final int PORT_MAX = 65535;
@@ -71,17 +71,17 @@ public final class FollowCommands {
     private void run(NodeCall call) {
         if (call.is(2, "START")) {
             FollowPlan plan = plan(call);
-            answer(call, () -> plans.start(plan));
+            replyLater(call, () -> plans.start(plan));
         } else if (call.is(2, "END") && call.argc() == 3) {
-            answer(call, () -> end(Phase.ENDED));
+            replyLater(call, () -> end(Phase.ENDED));
         } else if (call.is(2, "END") && call.argc() == 4) {
             forRunner(call, plans::endFor);
         } else if (call.is(2, "RUNNER") && call.argc() == 4) {
             forRunner(call, plans::confirm);
         } else if (call.is(2, "STOP") && call.argc() == 3) {
-            answer(call, () -> end(Phase.STOPPED));
+            replyLater(call, () -> end(Phase.STOPPED));
         } else if (call.is(2, "STOP") && call.argc() == 4 && call.is(3, "DISCARD")) {
-            answer(call, this::discard);
+            replyLater(call, this::discard);
         } else {
             reports.run(call);
         }
@@ -94,10 +94,10 @@ public final class FollowCommands {
 
     /** The plan in some arguments: an address and the options of START. */
     public static FollowPlan plan(NodeCall call, int from, int end) {
-        return new Words(call, end).plan(from);
+        return new StartArguments(call, end).plan(from);
     }
 
-    private void answer(NodeCall call, Supplier<@Nullable String> task) {
+    private void replyLater(NodeCall call, Supplier<@Nullable String> task) {
         DeferredReply.answer(call, work -> threads.startVirtual("follow", work), () -> {
             try {
                 return task.get();
@@ -108,9 +108,9 @@ public final class FollowCommands {
     }
 
     private void forRunner(NodeCall call, ObjLongConsumer<String> task) {
-        String runner = new Words(call, call.argc()).text(3);
+        String runner = new StartArguments(call, call.argc()).text(3);
         long connection = call.session().id();
-        answer(call, () -> {
+        replyLater(call, () -> {
             task.accept(runner, connection);
             return null;
         });
@@ -130,7 +130,7 @@ public final class FollowCommands {
     }
 
     /** The arguments of {@code CLUSTER FOLLOW START host port [TLS] [AUTH username password] [STANDALONE n] [LEAVEOUT entry ...]}. */
-    private static final class Words {
+    private static final class StartArguments {
 
         private final NodeCall call;
         private final int end;
@@ -140,7 +140,7 @@ public final class FollowCommands {
         private int standaloneServer = -1;
         private final List<String> leaveOut = new ArrayList<>();
 
-        Words(NodeCall call, int end) {
+        StartArguments(NodeCall call, int end) {
             this.call = call;
             this.end = end;
         }

@@ -6,24 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which server the cluster follows, as its nodes have agreed.
+ * The external server that the cluster follows, as its nodes have agreed.
  *
  * @param phase whether the plan is in force
- * @param host the upstream, or one node of the cluster that is the upstream
- * @param port its port for clients
+ * @param host the upstream, or one node of an upstream cluster
+ * @param port its client port
  * @param tls whether the upstream is reached with TLS
  * @param username the login at the upstream; empty for the default user
  * @param password empty for none
  * @param standaloneServer the standalone server inside the cluster that gets the copy; -1 for the databases of the cluster
  * @param leaveOut what is not copied, such as {@code type:TSDB-TYPE} or {@code command:ts.*}
- * @param firstCopyNumber the number of the first copy. A copy that has to begin again has the next number. Later plans have higher numbers
- * @param pair the ID of the pair from whose {@link Site} this plan is derived; empty for the plan of a move-in
+ * @param firstCopyNumber the number of the first copy. A restarted copy has a higher number, and so do later plans
+ * @param pair the ID of the pair from whose {@link Site} this plan is derived; empty for a migration into the cluster
  */
 public record FollowPlan(
         Phase phase, String host, int port, boolean tls, String username, String password, int standaloneServer, List<String> leaveOut,
         long firstCopyNumber, String pair) {
 
-    /** The numbers of copies that begin in the same millisecond differ in these bits. */
+    /** The numbers of copies that start in the same millisecond differ in these bits. */
     public static final int RUNNER_BITS = 12;
 
     /** The {@link #home} of a plan for the databases of the cluster. */
@@ -35,15 +35,15 @@ public record FollowPlan(
     private static final int WORDS_BEFORE_LEAVE_OUT = 8;
 
     public enum Phase {
-        /** The nodes refuse the writes of clients already. */
+        /** The nodes already reject the writes of clients. */
         PREPARING,
-        /** The nodes repeat the changes of the upstream. */
+        /** The nodes apply the changes of the upstream. */
         FOLLOWING,
-        /** The nodes delete the copy, and still refuse the writes of clients. */
+        /** The nodes delete the copy, and still reject the writes of clients. */
         DISCARDING,
         /** The nodes have taken over. */
         ENDED,
-        /** An operator has stopped the copy or the following, or the plan could not begin. */
+        /** An operator has stopped the copy or the replication, or the plan could not start. */
         STOPPED
     }
 
@@ -51,7 +51,7 @@ public record FollowPlan(
         leaveOut = List.copyOf(leaveOut);
     }
 
-    /** The first number of copies that begin at a time. */
+    /** The lowest number of a copy that starts at this time. */
     public static long copyNumberAt(long unixMs) {
         return unixMs << RUNNER_BITS;
     }
@@ -61,7 +61,7 @@ public record FollowPlan(
         return standaloneServer < 0 ? CLUSTER_HOME : StandaloneDatabases.slotOfServer(standaloneServer);
     }
 
-    /** Whether the nodes repeat the changes of the upstream. */
+    /** Whether the nodes apply the changes of the upstream. */
     public boolean isInForce() {
         return phase == Phase.FOLLOWING;
     }
@@ -81,12 +81,12 @@ public record FollowPlan(
         return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber, pair);
     }
 
-    /** What is left of this plan at a node that has left its cluster. */
+    /** What remains of this plan at a node that has left its cluster. */
     FollowPlan forgotten() {
         return new FollowPlan(Phase.STOPPED, host, port, tls, "", "", standaloneServer, leaveOut, firstCopyNumber, "");
     }
 
-    /** The plan as the shared document has it. */
+    /** The plan as it is stored in the shared document. */
     List<String> words() {
         List<String> words = new ArrayList<>(List.of(
                 phase.name(), host, Integer.toString(port), Boolean.toString(tls), username, password,

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The plan or the {@link Site} that this node knows, and what follows from it for the clients of this node. */
+/** This node's view of the plan or the {@link Site}, and its effect on this node's clients. */
 public final class Following implements AutoCloseable {
 
     /** The error of a node whose cluster is no site of a pair. */
@@ -34,18 +34,18 @@ public final class Following implements AutoCloseable {
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final NodeLog log;
-    private final MarkerUpkeep upkeep;
+    private final MarkerCleaner cleaner;
     private final List<Consumer<FollowPlan>> listeners = new CopyOnWriteArrayList<>();
-    /** Lets each change of the site start from the result of the last one. */
+    /** Serializes the changes of the site. */
     private final ReentrantLock changing = new ReentrantLock();
     private volatile Known known = new Known(null, null, null);
     private final AtomicInteger endsOfSteps = new AtomicInteger();
     private volatile boolean closed;
-    /** The last confirmation, which may be for an epoch that this node does not have yet. A restart forgets it. */
+    /** The last confirmation, which may be for an epoch that this node does not have yet. It is not persistent. */
     @GuardedBy("this")
     private @Nullable Confirmation confirmation;
 
-    /** Whether this node has become a primary, and may have missed the next epoch while it was away. */
+    /** Whether this node has become a primary, and may have missed the next epoch while it was down. */
     @GuardedBy("this")
     private boolean behind;
 
@@ -58,7 +58,7 @@ public final class Following implements AutoCloseable {
         this.keyspace = keyspace;
         this.condition = condition;
         this.log = log;
-        upkeep = new MarkerUpkeep(keyspace, this::plan, shared::isKnownToAll, faults);
+        cleaner = new MarkerCleaner(keyspace, this::plan, shared::isKnownToAll, faults);
         shared.onBehind(this::behind);
         shared.onChange(this::apply);
     }
@@ -97,28 +97,28 @@ public final class Following implements AutoCloseable {
     }
 
     /**
-     * Adds a listener for changes of the plan, the epoch or the state. It is called on a thread that may wait, and must not change them.
+     * Adds a listener for changes of the plan, the epoch or the state. It is called on a thread that may block, and must not change them.
      */
-    public synchronized void onChange(Consumer<FollowPlan> told) {
-        listeners.add(told);
+    public synchronized void onChange(Consumer<FollowPlan> listener) {
+        listeners.add(listener);
         FollowPlan latest = plan();
         if (latest != null) {
-            told.accept(latest);
+            listener.accept(latest);
         }
     }
 
-    /** The node has loaded its data. {@code commands} makes what deletes markers. */
+    /** Called when the node has loaded its data. {@code commands} supplies the executor that deletes markers. */
     public void start(Supplier<BackgroundCommands> commands) {
-        upkeep.start(commands);
+        cleaner.start(commands);
     }
 
-    /** Whether the steps of a connection that begins now may still be applied. */
+    /** Whether the steps of a connection that starts now may still be applied. */
     BooleanSupplier takesSteps(FollowPlan plan) {
         int ends = endsOfSteps.get();
         return () -> plan.equals(inForce()) && ends == endsOfSteps.get();
     }
 
-    /** Refuses all further steps of the present connections. */
+    /** Rejects all further steps of the current connections. */
     public void endSteps() {
         endsOfSteps.incrementAndGet();
     }
@@ -130,29 +130,29 @@ public final class Following implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        upkeep.close();
+        cleaner.close();
     }
 
-    // ---- changes. They apply here at once, and the document brings them to the other nodes. Not for an event loop
+    // ---- changes. They apply here at once, and the document propagates them. Must not be called on an event loop
 
-    /** Agrees on another plan of a move-in. */
+    /** Publishes a new plan for a migration into the cluster. */
     void agree(FollowPlan next) {
         shared.set(Map.of(FollowPlan.ENTRY, next.words()));
     }
 
-    /** Begins a pair with epoch 0, in place of any other one. For the present pair, only the address and the login change. */
+    /** Starts a pair with epoch 0, replacing any other one. For the current pair, only the address and the login change. */
     public void pair(Pair pair, List<String> servers) {
         change(site -> site != null && site.pair().id().equals(pair.id())
                 ? new Site(pair, site.epoch(), site.loss(), site.firstCopyNumber(), servers) : new Site(pair, 0, null, 0, servers));
     }
 
-    /** Notes the nodes that the other site has now. */
+    /** Records the current nodes of the other site. */
     public void learn(String id, List<String> servers) {
         changeSite(id, site -> new Site(site.pair(), site.epoch(), site.loss(), site.firstCopyNumber(), servers));
     }
 
     /**
-     * Begins an epoch, or adds the loss to the present one. If the epoch belongs to this site, this node accepts writes.
+     * Starts an epoch, or adds the loss to the current one. If the epoch belongs to this site, this node accepts writes.
      *
      * @throws CommandException if this node has another pair or a later epoch
      */
@@ -192,7 +192,9 @@ public final class Following implements AutoCloseable {
         change(site -> site != null && site.pair().id().equals(id) ? null : site);
     }
 
-    /** Notes that the other site has begun no epoch after this one. The confirmation also counts if this node hears of the epoch later. */
+    /**
+     * Records that the other site has started no epoch after this one. The confirmation also counts if this node learns of the epoch later.
+     */
     public synchronized void confirm(String id, long epoch) {
         confirmation = new Confirmation(id, epoch);
         apply(known.plan(), known.site());
@@ -207,7 +209,7 @@ public final class Following implements AutoCloseable {
         });
     }
 
-    /** Writes only the entries that differ, so that a node with an old document takes nothing back. */
+    /** Writes only the entries that differ, so that a node with an outdated document reverts nothing. */
     private void change(UnaryOperator<@Nullable Site> change) {
         changing.lock();
         try {
@@ -222,7 +224,7 @@ public final class Following implements AutoCloseable {
                 changes.put(FollowPlan.ENTRY, former.placeholderPlan().in(Phase.STOPPED).words());
             }
             changes.entrySet().removeIf(entry -> entry.getValue().equals(entries.get(entry.getKey())));
-            // also without changes: the caller relies on an entry that may have arrived a moment ago being saved and applied
+            // even without changes: the caller relies on a recently received entry being saved and applied
             shared.set(changes);
         } finally {
             changing.unlock();
@@ -235,7 +237,7 @@ public final class Following implements AutoCloseable {
         Site site = Site.of(entries);
         FollowPlan plan = site == null ? FollowPlan.of(entries.getOrDefault(FollowPlan.ENTRY, List.of())) : site.plan();
         FollowPlan former = plan();
-        // a node that has left its cluster has no entries, and the listeners have to stop their work
+        // a node that has left its cluster has no entries, and the listeners must stop their work
         apply(plan == null && former != null ? former.forgotten() : plan, site);
     }
 
@@ -261,11 +263,11 @@ public final class Following implements AutoCloseable {
             keyspace.unlockAll();
         }
         if (plan != null) {
-            String news = describe(next);
-            if (!news.equals(describe(former))) {
-                log.notice(news);
+            String description = describe(next);
+            if (!description.equals(describe(former))) {
+                log.notice(description);
             }
-            upkeep.planned();
+            cleaner.planned();
             listeners.forEach(listener -> listener.accept(plan));
         }
     }

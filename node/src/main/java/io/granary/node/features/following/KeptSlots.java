@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
-/** Writes the {@link Marker markers} of slots whose keys a planned switch keeps. For one thread. */
+/** Writes the {@link Marker markers} of the slots whose keys a switchover keeps. Not thread-safe. */
 public final class KeptSlots implements AutoCloseable {
 
     /** The position of a slot that belongs to a copy with the keys that it had before. It comes before all steps. */
@@ -25,9 +25,9 @@ public final class KeptSlots implements AutoCloseable {
     }
 
     /**
-     * Makes the keys of a slot the beginning of a copy. Returns whether the slot belongs to this copy now.
+     * Makes the keys of a slot the start of a copy. Returns whether the slot now belongs to this copy.
      *
-     * @param unchanged whether the keys are still the right ones; asked while the lock of the slot is held
+     * @param unchanged whether the keys are still valid; called while the lock of the slot is held
      */
     public boolean keep(int slot, long copyNumber, BooleanSupplier unchanged) throws IOException {
         boolean[] kept = new boolean[1];

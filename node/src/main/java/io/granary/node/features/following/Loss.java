@@ -7,14 +7,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a site had from the other one when it took over without its help.
+ * What a site had received from the other one when it took over without its cooperation.
  *
- * @param completeUpToMs the site has each write that was acknowledged before this time; 0 if there is no such time
+ * @param completeUpToMs the recovery point: the site has each write that was acknowledged before this time; 0 if there is no such time
  */
 public record Loss(long completeUpToMs, List<Position> positions) {
 
     /**
-     * How far the log of one primary of the old site had arrived. Its later changes of these slots are the surplus.
+     * How far the log of one primary of the old site had been received. Its later changes of these slots have diverged.
      *
      * @param id the replication ID of the log
      * @param database the database that is selected at the offset, by its number in files

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes how far a slot has followed the upstream: the reserved key {@code __granary:following:{tag}} with the number of the copy
- * and the position of the last step. It lies in the first database of the target, beside the data. For one thread.
+ * Reads and writes the replication progress of a slot: the reserved key {@code __granary:following:{tag}}, with the number of the copy and
+ * the position of the last step. It is stored with the data, in the first database of the target. Not thread-safe.
  */
 public final class Marker {
 
@@ -34,7 +34,7 @@ public final class Marker {
     private long copyNumber;
     private long position;
 
-    /** @param database where the markers are, whatever a step has selected */
+    /** @param database the database of the markers, whichever one a step has selected */
     Marker(Command<NodeCall> set, int database) {
         this.set = set;
         this.database = database;
@@ -64,15 +64,15 @@ public final class Marker {
         }
     }
 
-    /** Whether the value of a marker says that its slot has a step of a copy, or a later one. */
+    /** Whether the value of a marker shows that its slot has a given step of a copy, or a later one. */
     public static boolean includes(String value, long copyNumber, long position) {
         String copy = copyNumber + " ";
         return value.startsWith(copy) && Long.parseLong(value.substring(copy.length())) >= position;
     }
 
     /**
-     * Writes the marker of the locked slot, as part of the present unit. Returns null, or an error if there is no memory for it. Then the
-     * marker has to be {@linkplain #remove removed}.
+     * Writes the marker of the locked slot, as part of the current unit. Returns null, or an error if the node is out of memory. The marker
+     * must then be {@linkplain #remove removed}.
      */
     @Nullable String write(BackgroundCommands commands, int slot, long newCopyNumber, long newPosition) {
         request.begin(text);
@@ -86,7 +86,7 @@ public final class Marker {
         return error;
     }
 
-    /** Removes the marker of the locked slot, as part of the present unit: the slot needs a new copy. */
+    /** Removes the marker of the locked slot, as part of the current unit. The slot then needs a new copy. */
     void remove(BackgroundCommands commands, SlotStore store) {
         long record = store.find(ReservedNames.marker(store.slot()));
         if (record != SlotStore.NONE) {

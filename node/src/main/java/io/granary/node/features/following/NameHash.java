@@ -5,8 +5,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.UUID;
 
 /**
- * The hash of the names in {@link KeptNames}. The runner chooses a new secret for each copy, so no client can choose two names with the
- * same hash. A runner and an owner may belong to different releases, so the function never changes.
+ * The hash function of {@link KeptNames}. The runner chooses a new secret for each copy, so no client can construct a collision. A runner
+ * and an owner may run different releases, so the function never changes.
  */
 public final class NameHash {
     private static final long PER_DATABASE = 0x9E3779B97F4A7C15L;

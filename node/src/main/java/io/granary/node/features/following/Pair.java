@@ -26,7 +26,7 @@ public record Pair(String id, boolean first, String host, int port, boolean tls,
         return new Login(username, password);
     }
 
-    /** The pair as the shared document has it. */
+    /** The pair as it is stored in the shared document. */
     public List<String> words() {
         return List.of(id, Boolean.toString(first), host, Integer.toString(port), Boolean.toString(tls), username, password);
     }

@@ -21,10 +21,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Begins to follow a server when all nodes of the cluster can do so, and ends that. Not for an event loop. */
+/** Starts a plan when all nodes of the cluster can follow the server, and ends it. Must not be called on an event loop. */
 public final class PlanChanges {
 
-    /** The error of a node that has not heard of a plan yet. */
+    /** The error of a node that does not know the plan yet. */
     static final CommandException UNKNOWN = Errors.err("This node has not heard of the plan");
 
     /** The error of a node that has keys in the target. */
@@ -59,9 +59,9 @@ public final class PlanChanges {
     /** Puts a plan in force. Returns an error, or null. */
     @Nullable String start(FollowPlan plan) {
         requireNoPair();
-        FollowPlan present = following.inForce();
-        if (present != null) {
-            return "ERR This cluster follows " + present.host() + ":" + present.port() + " already";
+        FollowPlan current = following.inForce();
+        if (current != null) {
+            return "ERR This cluster follows " + current.host() + ":" + current.port() + " already";
         }
         String server = Integer.toString(plan.standaloneServer());
         String problem = problem("CHECK", server);
@@ -69,20 +69,20 @@ public final class PlanChanges {
             return problem;
         }
         following.agree(plan);
-        // A client may have written until its node has heard of the plan.
+        // A client may have written until its node learned of the plan.
         problem = problem("CHECK", server, Long.toString(plan.firstCopyNumber()));
         following.agree(plan.in(problem == null ? Phase.FOLLOWING : Phase.STOPPED));
         return problem;
     }
 
     /**
-     * Lets clients write at all nodes. A node that does not answer learns it from the others.
+     * Lets clients write at all nodes. A node that does not reply learns it from the others.
      *
-     * <p>This node waits until another owner of slots has ended the plan. If it is cut off, the others elect a new runner, which may let
-     * the upstream accept writes again. The end of the plan must not reach them afterwards, so the request names this node
+     * <p>This node waits until another slot owner has ended the plan. If this node is partitioned, the others elect a new runner, which may
+     * let the upstream accept writes again. The end of the plan must not reach them afterwards, so the request names this node
      * ({@link #endFor}).
      *
-     * @return false if no other owner has answered, so that the plan is still in force here
+     * @return false if no other owner has replied, so that the plan is still in force here
      * @throws CommandException if an operator has stopped this plan
      */
     public boolean end(FollowPlan plan) {
@@ -108,7 +108,9 @@ public final class PlanChanges {
         end(Phase.ENDED);
     }
 
-    /** Fails unless a plan is in force at this node, and has this runner. Afterwards, no former runner can end the plan here. */
+    /**
+     * Fails unless a plan is in force at this node, and has this runner. This fences off all earlier runners: none can end the plan here.
+     */
     synchronized void confirm(String runner, long connection) {
         requireRunner(runner);
         confirmedConnection = Math.max(confirmedConnection, connection);
@@ -126,9 +128,9 @@ public final class PlanChanges {
     }
 
     /**
-     * Begins an epoch at all nodes of this site, in the order of {@link #end(FollowPlan)} and for the same reason.
+     * Starts an epoch at all nodes of this site, in the order of {@link #end(FollowPlan)} and for the same reason.
      *
-     * @return false if no other owner has answered, so that this node has not begun the epoch
+     * @return false if no other owner has replied, so that this node has not started the epoch
      * @throws CommandException as {@link Following#enter}
      */
     public boolean enter(String id, long epoch, @Nullable Loss loss) {
@@ -141,19 +143,19 @@ public final class PlanChanges {
                 .toArray(String[]::new);
     }
 
-    /** Sends a request to the other owners of slots. As soon as one has agreed, it goes to the other nodes, and this node does the same. */
+    /** Sends a request to the other slot owners. As soon as one has accepted it, it goes to the other nodes, and this node applies it. */
     private boolean atAllNodes(Runnable here, String... request) {
         ClusterView cluster = view.get();
-        long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
+        long deadlineNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
         List<NodeView> others = cluster.nodes().stream().filter(node -> !node.id().equals(cluster.myself().id())).toList();
         CompletableFuture<Boolean> known = new CompletableFuture<>();
         if (others.stream().allMatch(node -> cluster.ownedBy(node).isEmpty())) {
             known.complete(true);
         }
         known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS);
-        List<Thread> asking = others.stream().map(node -> threads.startVirtual("follow-plan", () -> {
+        List<Thread> senders = others.stream().map(node -> threads.startVirtual("follow-plan", () -> {
             boolean owns = !cluster.ownedBy(node).isEmpty();
-            if ((owns || known.join()) && orderAt(node, lateNanos, request) && owns) {
+            if ((owns || known.join()) && sendTo(node, deadlineNanos, request) && owns) {
                 known.complete(true);
             }
         })).toList();
@@ -162,7 +164,7 @@ public final class PlanChanges {
         }
         here.run();
         try {
-            for (Thread thread : asking) {
+            for (Thread thread : senders) {
                 thread.join(END_MS);
             }
         } catch (InterruptedException _) {
@@ -172,17 +174,17 @@ public final class PlanChanges {
     }
 
     private void requireNotStopped(FollowPlan plan) {
-        FollowPlan present = following.plan();
-        if (present == null || present.firstCopyNumber() != plan.firstCopyNumber()
-                || !(present.isInForce() || present.phase() == Phase.ENDED)) {
+        FollowPlan current = following.plan();
+        if (current == null || current.firstCopyNumber() != plan.firstCopyNumber()
+                || !(current.isInForce() || current.phase() == Phase.ENDED)) {
             throw STOPPED;
         }
     }
 
-    private boolean orderAt(NodeView node, long lateNanos, String... request) {
+    private boolean sendTo(NodeView node, long deadlineNanos, String... request) {
         try (NodeConnection connection = nodes.open(node)) {
             // the connection may have waited for the end of a partition
-            if (clock.nanos() - lateNanos >= 0) {
+            if (clock.nanos() - deadlineNanos >= 0) {
                 return false;
             }
             connection.order(END_MS, request);
@@ -191,7 +193,7 @@ public final class PlanChanges {
             log.warning(node.address() + " refuses to take over: " + refusal.text());
             return false;
         } catch (IOException _) {
-            // it has failed, or will ask another node for the document
+            // it has failed, or will fetch the document from another node
             return false;
         }
     }
@@ -239,19 +241,19 @@ public final class PlanChanges {
         }
     }
 
-    /** Asks all nodes whether they have no keys, also in standalone servers. Returns the first error, or null. */
+    /** Checks that no node has keys, including in standalone servers. Returns the first error, or null. */
     public @Nullable String problemOfKeys() {
         return problem("CHECK", Integer.toString(Keyspace.ALL_SERVERS));
     }
 
     /** Whether no other operator has ended the plan, and this node has not stopped. */
     private boolean isDiscarding(FollowPlan plan) {
-        FollowPlan present = following.plan();
-        return !following.isClosed() && present != null && present.firstCopyNumber() == plan.firstCopyNumber()
-                && present.phase() == Phase.DISCARDING;
+        FollowPlan current = following.plan();
+        return !following.isClosed() && current != null && current.firstCopyNumber() == plan.firstCopyNumber()
+                && current.phase() == Phase.DISCARDING;
     }
 
-    /** Asks all nodes. Returns the first error, or null. */
+    /** Runs a check at all nodes. Returns the first error, or null. */
     private @Nullable String problem(String... check) {
         long end = clock.nanos() + TIMEOUT_NANOS;
         for (NodeView node : view.get().nodes()) {

@@ -6,12 +6,12 @@ import io.granary.slots.keyspace.ReservedKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
 
-/** The names of the keys in which the nodes keep how far they have followed a server. */
+/** The names of the keys in which the nodes store their progress in following a server. */
 public final class ReservedNames {
 
     private ReservedNames() {}
 
-    /** Made when the cluster follows a server for the first time. */
+    /** Initialized when the cluster first follows a server. */
     private static final class Tags {
         private static final SlotTags ALL = new SlotTags();
         /** Each step needs its name twice. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * What the shared document says of this cluster as one site of a pair. The first site is active in even epochs, and the second one in odd
  * epochs. So two sites never claim the same epoch.
  *
- * <p>WHY THE HIGHER EPOCH WINS. A merge of documents keeps the entry with the later stamp, and a stamp comes from a clock. So each epoch
+ * <p>WHY THE HIGHER EPOCH WINS. A merge of documents keeps the entry with the later timestamp, which depends on a clock. So each epoch
  * has entries of its own, and the highest of them counts:
  *
  * <pre>
@@ -81,7 +81,7 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
         return entries;
     }
 
-    /** Whether an entry describes a site, the present one or an earlier one. */
+    /** Whether an entry describes a site, the current one or an earlier one. */
     static boolean isEntry(String name) {
         return name.equals(PAIR) || name.startsWith(SITE);
     }
@@ -97,7 +97,7 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
                 pair.id());
     }
 
-    /** Whether the present epoch belongs to this site. */
+    /** Whether the current epoch belongs to this site. */
     public boolean isActive() {
         return isActiveIn(epoch);
     }

@@ -8,13 +8,16 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.Objects;
 
-/** The {@link Marker}s of all slots of a cluster, as their owners have told them. */
+/** The {@link Marker}s of all slots of a cluster, as their owners have reported them. */
 public final class SlotMarkers {
 
     private final long[] copyNumbers = new long[Slot.COUNT];
     private final long[] positions = new long[Slot.COUNT];
 
-    /** The markers of some slots of this node: a line {@code slot copy position} for each slot that has one. Not for an event loop. */
+    /**
+     * The markers of some slots of this node: a line {@code slot copy position} for each slot that has one. Must not be called on an event
+     * loop.
+     */
     public static String text(DispatchServices services, SlotSet slots) {
         Keyspace keyspace = services.keyspace();
         Marker marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);

@@ -2,7 +2,7 @@ package io.granary.node.features.following;
 
 import java.io.IOException;
 
-/** Ends the steps on a connection between a runner and an owner, at either end. No later step on this connection was done. */
+/** Ends the stream of steps between a runner and an owner, at either end. No later step on this connection was applied. */
 public final class StepException extends IOException {
 
     private static final long serialVersionUID = 1L;

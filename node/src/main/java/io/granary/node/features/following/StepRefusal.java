@@ -4,8 +4,8 @@ import io.granary.slots.Slot;
 import java.util.Set;
 
 /**
- * Why the owner of a slot takes no further steps on a connection. The owner sends {@link #text} as an error, and the runner reads it with
- * {@link #of}. Both may belong to different releases, so the texts never change.
+ * Why the owner of a slot accepts no further steps on a connection. The owner sends {@link #text} as an error, and the runner parses it
+ * with {@link #of}. They may run different releases, so the texts never change.
  */
 public sealed interface StepRefusal {
 
@@ -37,7 +37,7 @@ public sealed interface StepRefusal {
     }
 
     /** The slot contains only a part of a step, so it needs a new copy. */
-    record Damaged(int slot, String reason) implements StepRefusal {
+    record Corrupt(int slot, String reason) implements StepRefusal {
         @Override
         public String text() {
             return "LOST " + slot + " " + reason;
@@ -60,8 +60,8 @@ public sealed interface StepRefusal {
         }
     }
 
-    /** The slot has another owner now, or the owner is busy or cannot be reached. The runner sends the steps again soon. */
-    record Later(String text) implements StepRefusal {
+    /** The slot has another owner now, or the owner is busy or unreachable. The runner retries soon. */
+    record Retryable(String text) implements StepRefusal {
 
         private static final Set<String> CODES =
                 Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "READONLY", "MASTERDOWN", "BUSY", "NOREPLICAS", "MISCONF");
@@ -73,8 +73,8 @@ public sealed interface StepRefusal {
     /** Reads the error of an owner, without its leading {@code -}. */
     static StepRefusal of(String error) {
         String[] words = error.split(" ", 3);
-        if (Later.CODES.contains(words[0])) {
-            return new Later(error);
+        if (Retryable.CODES.contains(words[0])) {
+            return new Retryable(error);
         }
         if (error.startsWith("ENDED ")) {
             return new Ended(error.substring("ENDED ".length()));
@@ -84,7 +84,7 @@ public sealed interface StepRefusal {
             return !Slot.isValid(slot) ? new Failed(error) : switch (words[0]) {
                 case "GAP" -> new Gap(slot, Long.parseLong(words[2]));
                 case "TERM" -> new Superseded(slot, Long.parseLong(words[2]));
-                case "LOST" -> new Damaged(slot, words[2]);
+                case "LOST" -> new Corrupt(slot, words[2]);
                 case "REFUSED" -> new Rejected(slot, words[2]);
                 default -> new Failed(error);
             };

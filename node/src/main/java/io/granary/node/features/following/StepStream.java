@@ -24,19 +24,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection of a runner to an owner, as {@link FollowedCommand} describes it: decodes steps, and acknowledges them. On the event loop
- * of the connection.
+ * The owner's end of a connection from a runner, as {@link FollowedCommand} describes it: decodes steps, and acknowledges them. Runs on the
+ * event loop of the connection.
  */
 final class StepStream implements AppliedStream, StreamReceiver {
 
-    /** After this time the event loop serves its other clients. */
-    private static final long TURN_NANOS = 20_000_000;
+    /** After this time, the stream yields to the other clients of the event loop. */
+    private static final long TIME_SLICE_NANOS = 20_000_000;
 
     /** How often a stream that waits for replicas polls their acknowledgements. */
     private static final long POLL_MS = 1;
 
-    /** After an error, the runner has so long to read it and to close the connection. */
-    private static final long LAST_MS = 10_000;
+    /** After an error, the runner has this long to read it and to close the connection. */
+    private static final long CLOSE_DELAY_MS = 10_000;
 
     private static final int STEP_WORDS = 7;
     private static final int CLEAR_WORDS = 5;
@@ -56,20 +56,20 @@ final class StepStream implements AppliedStream, StreamReceiver {
     private final RequestDecoder decoder = new RequestDecoder(ClientState.STREAM_LIMITS);
     private final Request request = new Request();
     private final CommandQueue queue = new CommandQueue();
-    /** Whether the unit of a step has to follow. */
+    /** Whether the unit of a step is expected next. */
     private boolean begun;
-    /** Whether a request follows that only reads. */
+    /** Whether a read-only request is expected next. */
     private boolean reads;
     /** Whether the unit is a transaction that has begun. */
     private boolean open;
-    /** Whether a KEEP has come, and its CLEAR has not ended. */
+    /** Whether a KEEP has arrived, and its CLEAR has not ended. */
     private boolean keeps;
     private long begunNanos;
     private boolean hasMore;
     private long done;
-    /** The number of steps that the runner was told of. */
+    /** The number of steps that were acknowledged to the runner. */
     private long acknowledged;
-    /** Whether the replicas were asked for the latest steps. */
+    /** Whether the replicas were asked to acknowledge the latest steps. */
     private boolean awaiting;
     /** Why no further step is applied; null as long as steps are. */
     private @Nullable String refusal;
@@ -103,10 +103,10 @@ final class StepStream implements AppliedStream, StreamReceiver {
                 if (result == RequestDecoder.Result.ERROR) {
                     throw new StepException("ERR " + decoder.error());
                 }
-                boolean taken = result != RequestDecoder.Result.COMPLETE || take();
+                boolean taken = result != RequestDecoder.Result.COMPLETE || process();
                 request.trim();
                 at = taken ? decoder.consumed() : at;
-                if (at < to && isLate()) {
+                if (at < to && isTimeSliceOver()) {
                     hasMore = true;
                     return at;
                 }
@@ -117,14 +117,14 @@ final class StepStream implements AppliedStream, StreamReceiver {
         return to;
     }
 
-    private boolean isLate() {
-        return services.clock().nanos() - begunNanos >= TURN_NANOS;
+    private boolean isTimeSliceOver() {
+        return services.clock().nanos() - begunNanos >= TIME_SLICE_NANOS;
     }
 
-    /** Returns false if the request has not ended in time, and has to be taken again. */
-    private boolean take() throws StepException {
+    /** Returns false if the request has not finished within the time slice, and must be processed again. */
+    private boolean process() throws StepException {
         if (request.is(0, "CLUSTER") && request.count() > 2 && request.is(1, "FOLLOWED")) {
-            return tell();
+            return processControl();
         }
         if (request.is(0, "COMPRESSION") && !begun && !reads) {
             steps.compress(request);
@@ -156,7 +156,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
             if (!queue.add(command, request, 0, allocator, Long.MAX_VALUE)) {
                 throw new StepException("ERR a step is too long");
             }
-        } else if (steps.run(command, request, this::isLate)) {
+        } else if (steps.run(command, request, this::isTimeSliceOver)) {
             begun = false;
             done++;
         } else {
@@ -165,7 +165,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
         return true;
     }
 
-    private boolean tell() throws StepException {
+    private boolean processControl() throws StepException {
         if (begun || reads) {
             throw new StepException("ERR a step without its request");
         }
@@ -181,7 +181,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
         } else if (request.is(2, "NAMES") && request.count() == NAMES_WORDS && request.length(3) % Long.BYTES == 0) {
             steps.keep(request.bytes().asSlice(request.offset(3), request.length(3)));
         } else if (request.is(2, "CLEAR") && request.count() == CLEAR_WORDS) {
-            if (!steps.clear(slot(), number(4), this::isLate)) {
+            if (!steps.clear(slot(), number(4), this::isTimeSliceOver)) {
                 return false;
             }
             keeps = false;
@@ -210,17 +210,17 @@ final class StepStream implements AppliedStream, StreamReceiver {
         return IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument));
     }
 
-    /** No further step is applied. What the runner has sent meanwhile is read and dropped, so that it gets the error. */
+    /** Stops applying steps. Further input is read and discarded, so that the runner receives the error. */
     private void end(StepException reason) {
         refusal = reason.refusal().text().replaceAll("[\r\n]", " ");
-        channel.eventLoop().schedule(() -> channel.close(), LAST_MS, TimeUnit.MILLISECONDS);
+        channel.eventLoop().schedule(() -> channel.close(), CLOSE_DELAY_MS, TimeUnit.MILLISECONDS);
     }
 
     // ---- acknowledgements
 
     /**
-     * Tells the runner how many steps are done, when all connected replicas and the append-only file have them and this node is surely the
-     * primary. Steps that were lost with a node would otherwise be missing in the journal of the runner.
+     * Acknowledges the applied steps, once all connected replicas and the append-only file have them and this node holds its lease.
+     * Otherwise steps that are lost with a node would also be missing from the journal of the runner.
      */
     private void acknowledge() {
         if (awaiting || closed) {
@@ -228,7 +228,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
         }
         if (done == acknowledged) {
             if (refusal != null) {
-                answer("-" + refusal);
+                reply("-" + refusal);
                 // once
                 closed = true;
             }
@@ -253,17 +253,17 @@ final class StepStream implements AppliedStream, StreamReceiver {
         }
         awaiting = false;
         if (lost) {
-            // the new owner says what it has
-            answer("-TRYAGAIN this node is no primary any more");
+            // the new owner reports what it has
+            reply("-TRYAGAIN this node is no primary any more");
             closed = true;
             return;
         }
         acknowledged = steps;
-        answer(":" + steps);
+        reply(":" + steps);
         acknowledge();
     }
 
-    private void answer(String line) {
+    private void reply(String line) {
         channel.writeAndFlush(ByteBufUtil.writeAscii(allocator, line + "\r\n"));
     }
 
@@ -292,8 +292,8 @@ final class StepStream implements AppliedStream, StreamReceiver {
         commands.wakeReaders();
         announce.run();
         if (keeps && refusal == null && !closed) {
-            // a large slot takes long, and the runner would begin again if this node were silent
-            answer(":" + acknowledged);
+            // a large slot takes long, and the runner would restart if this node were silent
+            reply(":" + acknowledged);
         }
         acknowledge();
         services.activity().note();

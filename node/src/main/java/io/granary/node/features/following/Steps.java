@@ -9,12 +9,12 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.features.following.StepRefusal.Damaged;
+import io.granary.node.features.following.StepRefusal.Corrupt;
 import io.granary.node.features.following.StepRefusal.Ended;
 import io.granary.node.features.following.StepRefusal.Failed;
 import io.granary.node.features.following.StepRefusal.Gap;
-import io.granary.node.features.following.StepRefusal.Later;
 import io.granary.node.features.following.StepRefusal.Rejected;
+import io.granary.node.features.following.StepRefusal.Retryable;
 import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
@@ -42,14 +42,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the steps of one runner to the slots of this node. A step is one unit of the upstream's log (or some records of its snapshot)
- * that changes one slot. It is applied if it comes next for its slot, and left out if it was done before.
+ * Applies the steps of one runner to the slots of this node. A <em>step</em> is one unit of the upstream's log, or some records of its
+ * snapshot, that changes one slot. It is applied if it is the next one for its slot, and skipped if it was applied before.
  */
 final class Steps {
 
-    /** So many keys are deleted while the lock of their slot is held once. */
-    private static final int DELETED_AT_ONCE = 1000;
-    /** A value below this part of the data stays until its replacement is complete. */
+    /** The number of keys that are deleted per acquisition of the slot's lock. */
+    private static final int DELETE_BATCH = 1000;
+    /** A value below 1 / {@value} of the data stays until its replacement is complete. */
     private static final int KEPT_VALUE_DIVISOR = 8;
 
     /** PFCOUNT only has the second flag: it changes the count that is part of the value. */
@@ -70,15 +70,15 @@ final class Steps {
     /** Whether the standalone servers belong to the target, too. */
     private final boolean standby;
 
-    /** The error for steps that add data; null if there was room at the last check. */
+    /** The error for steps that add data; null if there was free memory at the last check. */
     private @Nullable CommandException full;
 
-    // the present CLEAR: the keys that it keeps, and where its scan continues
+    // the current CLEAR: the keys that it keeps, and where its scan continues
     private @Nullable KeptNames kept;
     private int scannedDatabase;
     private long cursor;
 
-    // the present step
+    // the current step
     private int slot;
     private long copyNumber;
     private long previous;
@@ -107,7 +107,7 @@ final class Steps {
         commands.select(first);
     }
 
-    /** Checks whether the next steps may add data. Steps that only delete need no room, and may make it. The caller holds no lock. */
+    /** Checks whether the next steps may add data. Steps that only delete need no memory, and may free some. The caller holds no lock. */
     void checkMemory() {
         full = commands.memoryRefusal();
     }
@@ -138,10 +138,10 @@ final class Steps {
 
     // ---- CLEAR
 
-    /** The next CLEAR keeps so many keys, whose hashes follow. A slot without keys needs no hashes. */
-    void keep(int ofKeys, long count, NameHash function) throws StepException {
+    /** Makes the next CLEAR keep this many keys, whose hashes follow. A slot without keys needs no hashes. */
+    void keep(int keySlot, long count, NameHash function) throws StepException {
         forgetKept();
-        slot = ofKeys;
+        slot = keySlot;
         inSlot(() -> {
             for (SlotStore store : keyspace.stores(slot)) {
                 if (kept == null && isOfTarget(store.database()) && !some(store).isEmpty()) {
@@ -169,23 +169,23 @@ final class Steps {
 
     /**
      * Deletes the keys of a slot in the databases of the target, except the kept ones, unless this copy has done so before. Returns false
-     * if the time is over before that. Then the caller calls this again.
+     * if the time slice ends first. The caller then calls this again.
      */
-    boolean clear(int ofKeys, long newCopyNumber, BooleanSupplier late) throws StepException {
-        slot = ofKeys;
+    boolean clear(int keySlot, long newCopyNumber, BooleanSupplier timeSliceOver) throws StepException {
+        slot = keySlot;
         copyNumber = newCopyNumber;
-        boolean cleared = repeat(this::clearSome, late);
+        boolean cleared = repeat(this::clearSome, timeSliceOver);
         if (cleared) {
             forgetKept();
         }
         return cleared;
     }
 
-    private boolean repeat(Runnable part, BooleanSupplier late) throws StepException {
+    private boolean repeat(Runnable part, BooleanSupplier timeSliceOver) throws StepException {
         done = false;
         while (!done) {
             inSlot(part);
-            if (!done && late.getAsBoolean()) {
+            if (!done && timeSliceOver.getAsBoolean()) {
                 return false;
             }
         }
@@ -200,7 +200,7 @@ final class Steps {
         } else if (marker.copyNumber() == copyNumber && marker.position() >= 0) {
             done = true;
         } else {
-            // also before the last deletion, so that no step of an earlier copy comes in between
+            // also before the last deletion, so that no step of an earlier copy is applied in between
             boolean more = kept == null ? deleteSome(this::isOfTarget) : deleteSomeLeftovers(kept);
             if (!more || marker.copyNumber() < copyNumber) {
                 mark(more ? Marker.CLEARING : 0);
@@ -214,7 +214,7 @@ final class Steps {
         for (SlotStore store : keyspace.stores(slot)) {
             if (store.database() >= scannedDatabase && isOfTarget(store.database())) {
                 List<Long> found = new ArrayList<>();
-                cursor = store.table().scan(cursor, DELETED_AT_ONCE, record -> {
+                cursor = store.table().scan(cursor, DELETE_BATCH, record -> {
                     if (isLeftover(store, record, names)) {
                         found.add(record);
                     }
@@ -258,12 +258,12 @@ final class Steps {
         return false;
     }
 
-    /** Some keys of a store that programs may see. */
+    /** Some keys of a store that are visible to clients. */
     private static List<Long> some(SlotStore store) {
         List<Long> found = new ArrayList<>();
         long cursor = 0;
         do {
-            cursor = store.table().scan(cursor, DELETED_AT_ONCE, record -> {
+            cursor = store.table().scan(cursor, DELETE_BATCH, record -> {
                 if (!ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record))) {
                     found.add(record);
                 }
@@ -275,8 +275,8 @@ final class Steps {
     // ---- STEP
 
     /** Begins a step. Its unit follows. */
-    void begin(int ofKeys, long newCopyNumber, long previousPosition, long newPosition) {
-        slot = ofKeys;
+    void begin(int keySlot, long newCopyNumber, long previousPosition, long newPosition) {
+        slot = keySlot;
         copyNumber = newCopyNumber;
         previous = previousPosition;
         position = newPosition;
@@ -286,30 +286,30 @@ final class Steps {
     }
 
     /**
-     * Begins a SHRINK: a step of a snapshot that comes before its turn, to make room. It only replaces the values that are larger than
-     * their payloads, also if the memory is full. The marker stays, so the same step follows in its turn.
+     * Starts a SHRINK: a step of a snapshot that is sent early, to free memory. It only replaces the values that are larger than their
+     * payloads, even if the node is out of memory. The marker is unchanged, so the same step follows again in order.
      */
-    void beginToShrink(int ofKeys, long newCopyNumber, long newPosition) {
-        begin(ofKeys, newCopyNumber, 0, newPosition);
+    void beginToShrink(int keySlot, long newCopyNumber, long newPosition) {
+        begin(keySlot, newCopyNumber, 0, newPosition);
         early = true;
         shrunk = false;
     }
 
     /**
-     * Applies the unit of the step, which is a single request. Returns false if the time is over before that. Then the caller calls this
+     * Applies the unit of the step, which is a single request. Returns false if the time slice ends first. The caller then calls this
      * again.
      */
-    boolean run(Command<NodeCall> command, Request request, BooleanSupplier late) throws StepException {
+    boolean run(Command<NodeCall> command, Request request, BooleanSupplier timeSliceOver) throws StepException {
         if (flushes(command) && numbers.areDistributed(arriving)) {
             boolean all = command.name().equals("FLUSHALL");
-            return repeat(() -> flushSome(all), late);
+            return repeat(() -> flushSome(all), timeSliceOver);
         }
         requireHere(command, request);
         inSlot(() -> {
             if (!isNext()) {
                 return;
             }
-            if (hasRoom()) {
+            if (hasMemory()) {
                 apply(command, request);
                 conclude();
             } else if (position < Marker.FIRST_OF_LOG && command.name().equals("RESTORE") && RestoredPart.isIn(request)) {
@@ -319,7 +319,9 @@ final class Steps {
         return true;
     }
 
-    /** The parts of a new value have filled this node. They would never fit beside a large old value. The runner repeats the step. */
+    /**
+     * The parts of a new value have filled this node, and would never fit in addition to a large old value. The runner repeats the step.
+     */
     private void deleteIfLarge(byte[] key) {
         SlotStore store = keyspace.store(commands.database(), slot);
         long record = store.find(key);
@@ -333,7 +335,7 @@ final class Steps {
         int before = commands.database();
         inSlot(() -> {
             commands.select(before);
-            boolean next = isNext() && hasRoom();
+            boolean next = isNext() && hasMemory();
             queue.<NodeCall>forEach(services.table(), new Request(), (command, request) -> {
                 if (refusal == null && (next || command.name().equals("SELECT"))) {
                     apply(command, request);
@@ -350,7 +352,7 @@ final class Steps {
     }
 
     /**
-     * Checks that a request belongs into a unit, and that its keys lie in the slot of the step. For a transaction, this is done for each
+     * Checks that a request is allowed in a unit, and that its keys are in the slot of the step. For a transaction, this is done for each
      * request when it arrives.
      */
     void requireHere(Command<NodeCall> command, Request request) throws StepException {
@@ -365,14 +367,14 @@ final class Steps {
                 || (distributed && command.is(CommandFlag.WHOLE_KEYSPACE))) {
             throw new StepException("ERR a step cannot contain '" + command.fullName() + "'");
         }
-        int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(arriving);
-        if (ofKeys != slot) {
+        int keySlot = distributed ? router.slotOf(request, command) : numbers.homeSlot(arriving);
+        if (keySlot != slot) {
             throw new StepException("ERR the keys of '" + command.fullName() + "' are not all in slot " + slot);
         }
         grows |= command.is(CommandFlag.DENYOOM);
     }
 
-    /** Whether the step comes next in its slot. If one before it is missing, this notes a refusal. */
+    /** Whether the step is the next one for its slot. Records a refusal if an earlier one is missing. */
     private boolean isNext() {
         marker.read(keyspace.store(first, slot));
         if (marker.copyNumber() > copyNumber) {
@@ -383,8 +385,8 @@ final class Steps {
         return refusal == null && marker.position() < position;
     }
 
-    /** Whether the memory allows the step. Otherwise this notes a refusal. */
-    private boolean hasRoom() {
+    /** Whether there is enough memory for the step. Otherwise records a refusal. */
+    private boolean hasMemory() {
         if (full != null && grows && !early) {
             refusal = new Failed(full.text());
         }
@@ -443,7 +445,7 @@ final class Steps {
         }
         if (refusal != null && commands.hasChanged()) {
             marker.remove(commands, keyspace.store(first, slot));
-            refusal = new Damaged(slot, refusal.text());
+            refusal = new Corrupt(slot, refusal.text());
         }
     }
 
@@ -452,7 +454,7 @@ final class Steps {
         refusal = error == null ? null : new Failed(error);
     }
 
-    /** Deletes some keys of the slot. If the step is repeated, it goes on with what is left. */
+    /** Deletes some keys of the slot. If the step is repeated, it continues with what is left. */
     private void flushSome(boolean all) {
         if (!isNext()) {
             done = true;
@@ -480,7 +482,7 @@ final class Steps {
         } catch (MemoryExhaustedException _) {
             refusal = new Failed(Errors.OUT_OF_MEMORY.text());
         } catch (HeldLongException _) {
-            refusal = new Later("TRYAGAIN a script is busy");
+            refusal = new Retryable("TRYAGAIN a script is busy");
         }
         if (refusal != null) {
             throw new StepException(refusal);
@@ -502,7 +504,7 @@ final class Steps {
     private void inSlot(Runnable step) throws StepException {
         refusal = null;
         if (!commands.inSlot(slot, () -> mayChange(slot), step) && refusal == null) {
-            refusal = new Later("TRYAGAIN a script is busy");
+            refusal = new Retryable("TRYAGAIN a script is busy");
         }
         if (refusal != null) {
             throw new StepException(refusal);
@@ -516,10 +518,10 @@ final class Steps {
         if (!inForce.getAsBoolean()) {
             refusal = new Ended("the cluster follows another server, or none");
         } else if (condition.halted() || condition.loading() || (condition.readOnly() && view.isMine(slot)) || condition.holds(slot)) {
-            refusal = new Later("TRYAGAIN slot " + slot + " cannot be changed at this moment");
+            refusal = new Retryable("TRYAGAIN slot " + slot + " cannot be changed at this moment");
         } else if (!view.isMine(slot)) {
             NodeView owner = view.owner(slot);
-            refusal = new Later(owner == null ? "TRYAGAIN slot " + slot + " has no owner" : "MOVED " + slot + " " + owner.address());
+            refusal = new Retryable(owner == null ? "TRYAGAIN slot " + slot + " has no owner" : "MOVED " + slot + " " + owner.address());
         }
         return refusal == null;
     }

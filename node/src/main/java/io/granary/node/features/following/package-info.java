@@ -1,12 +1,12 @@
 /**
- * Following: the cluster, or a standalone server inside it, repeats the changes of a server outside, until it takes over. The nodes agree
- * on a {@link io.granary.node.features.following.FollowPlan} in their shared document. While it is in force, they refuse the writes of
- * clients there, and neither expire nor evict keys by themselves.
+ * Following: the cluster, or a standalone server inside it, replicates an external server, the <i>upstream</i>, until it takes over. The
+ * nodes agree on a {@link io.granary.node.features.following.FollowPlan} in their shared document. While it is in force, they reject the
+ * writes of clients there, and neither expire nor evict keys by themselves.
  *
- * <p>A <i>runner</i> reads the log of the server and sends it to the owners of the slots, divided into {@code Step}s of one slot. An owner
- * stores the {@code Marker} of the slot in the same unit as the change: how far it has come. The marker goes wherever the data go, to
- * replicas, into files and with a moved slot. So an owner always knows whether a step comes next, was done before, or whether one before
- * it is missing. Runners may therefore repeat steps, and two of them may run at once.
+ * <p>A <i>runner</i> reads the log of the upstream and sends it to the owners of the slots, split into <i>steps</i> of one slot each. An
+ * owner stores the slot's progress, its {@code Marker}, atomically with each change. The marker goes wherever the data goes: to replicas,
+ * into files, and with a migrated slot. An owner thus always knows whether a step is the next one, was applied before, or follows a gap.
+ * Steps are therefore idempotent: runners may repeat them, and two runners may run at once.
  *
  * <p>This package must never apply a change without its marker, and never skip one.
  */

@@ -11,10 +11,10 @@ class StepRefusalTest {
     void theTextsAreThoseOfTheLastRelease() {
         Map.of("GAP 7 -1", new StepRefusal.Gap(7, StepRefusal.Gap.NOT_CLEARED),
                 "TERM 7 42", new StepRefusal.Superseded(7, 42),
-                "LOST 7 OOM no memory", new StepRefusal.Damaged(7, "OOM no memory"),
+                "LOST 7 OOM no memory", new StepRefusal.Corrupt(7, "OOM no memory"),
                 "REFUSED 7 ERR no such key", new StepRefusal.Rejected(7, "ERR no such key"),
                 "ENDED no plan", new StepRefusal.Ended("no plan"),
-                "MOVED 7 a:1", new StepRefusal.Later("MOVED 7 a:1")).forEach((text, refusal) -> {
+                "MOVED 7 a:1", new StepRefusal.Retryable("MOVED 7 a:1")).forEach((text, refusal) -> {
                     assertThat(refusal.text()).isEqualTo(text);
                     assertThat(StepRefusal.of(text)).isEqualTo(refusal);
                 });

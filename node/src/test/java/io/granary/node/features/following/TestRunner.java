@@ -51,7 +51,7 @@ final class TestRunner implements Runnable {
         while (next < end.get()) {
             try (Connection owner = connect()) {
                 if (owner == null) {
-                    rest();
+                    idle();
                     continue;
                 }
                 next = feed(owner, next);
@@ -59,12 +59,12 @@ final class TestRunner implements Runnable {
                 if (failure.getCause() instanceof SocketTimeoutException) {
                     throw new AssertionError("the owner of slot " + slot + " neither answers nor closes the connection", failure);
                 }
-                rest();
+                idle();
             }
         }
     }
 
-    private void rest() {
+    private void idle() {
         if (++errors > ERRORS_MAX) {
             throw new AssertionError("slot " + slot + " does not go on");
         }
@@ -91,7 +91,7 @@ final class TestRunner implements Runnable {
     /** Returns the next unit for another connection. */
     private long feed(Connection owner, long first) {
         if (!owner.cli("CLUSTER", "FOLLOWED", "BEGIN", "test", Long.toString(copyNumber)).equals("OK")) {
-            rest();
+            idle();
             return first;
         }
         long next = first;
@@ -110,13 +110,13 @@ final class TestRunner implements Runnable {
             while (acknowledged < next) {
                 Frame answer = owner.frame();
                 if (answer.isError()) {
-                    rest();
+                    idle();
                     String[] words = answer.text().split(" ");
                     return words[0].equals("GAP") ? TestSource.unitAfter(Math.max(0, Long.parseLong(words[2]))) : acknowledged;
                 }
                 acknowledged = Math.max(acknowledged, next - (steps - Long.parseLong(answer.text())));
             }
-            rest();
+            idle();
             errors = 0;
         }
         return acknowledged;

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
-/** Following as a part of a node. It connects the plan, the runner and the commands. Without a cluster, it only has the commands. */
+/** Following as a feature of a node. It wires the plan, the runner and the commands. Without a cluster, it only has the commands. */
 public final class FollowingFeature implements NodeFeature {
 
     private final boolean clustered;

@@ -69,7 +69,7 @@ final class FollowingSection implements InfoSection {
         }
     }
 
-    /** Reports a move-in that stands still. */
+    /** Reports a stalled migration into the cluster. */
     void report(ProblemReport report) {
         FollowPlan plan = following.inForce();
         if (plan == null || plan.isOfPair() || !runner.runs(plan)) {
@@ -78,7 +78,7 @@ final class FollowingSection implements InfoSection {
         String problem = problemOfRunner(plan, runner.links().stream().map(Link::status).toList());
         if (problem != null) {
             String source = plan.host() + ":" + plan.port();
-            boolean refusal = problem.equals(oldServers.doubt());
+            boolean refusal = problem.equals(oldServers.undoProblem());
             String cause = refusal ? "cannot undo a take-over from " + source
                     : "does not keep up with " + source + ", which the cluster follows";
             report.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK, cause + ": " + problem)
@@ -91,7 +91,7 @@ final class FollowingSection implements InfoSection {
         if (plan.isOfPair()) {
             return pair.stall(links);
         }
-        String doubt = oldServers.doubt();
-        return doubt == null ? runner.stall(links) : doubt;
+        String undoProblem = oldServers.undoProblem();
+        return undoProblem == null ? runner.stall(links) : undoProblem;
     }
 }

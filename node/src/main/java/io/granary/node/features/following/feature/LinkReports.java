@@ -4,7 +4,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.FollowCommands;
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.Answers;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.Json;
 import io.granary.node.features.following.link.Link;
 import io.granary.node.features.following.link.LinkServices;
@@ -39,29 +39,29 @@ import org.jspecify.annotations.Nullable;
 final class LinkReports {
 
     private static final String STOPPED = "STOPPED";
-    private static final int ANSWER_MS = 5000;
+    private static final int REPLY_TIMEOUT_MS = 5000;
     private static final int TAKE_OVER_MS = 30_000;
 
     private final Runner runner;
     private final OldServers oldServers;
     private final PairOfSites pair;
     private final LinkServices services;
-    private final Answers answers;
+    private final DeferredReplies replies;
 
     LinkReports(Runner runner, OldServers oldServers, PairOfSites pair, LinkServices services) {
         this.oldServers = oldServers;
         this.pair = pair;
-        answers = new Answers(services);
+        replies = new DeferredReplies(services);
         this.runner = runner;
         this.services = services;
     }
 
     /** Runs {@code CLUSTER FOLLOW STATUS}, {@code REACHED}, {@code COPYAGAIN}, {@code CHECK} or {@code TAKEOVER}. */
     void run(NodeCall call) {
-        int words = Answers.words(call);
+        int words = DeferredReplies.words(call);
         FollowPlan latest = services.following().plan();
         NodeView other = latest != null && (latest.isInForce() || latest.isOfPair())
-                ? answers.otherRunner(call, latest.standaloneServer()) : null;
+                ? replies.otherRunner(call, latest.standaloneServer()) : null;
         if (call.is(2, "STATUS") && words == 3) {
             answer(call, other, List.of("STATUS"),
                     reply -> reply.bulk(status(latest).getBytes(StandardCharsets.US_ASCII)));
@@ -74,13 +74,13 @@ final class LinkReports {
             answer(call, other, List.of("COPYAGAIN"), reply -> reply.integer(runner.copyAgain()));
         } else if (call.is(2, "TAKEOVER") && (words == 3 || (words == 4 && call.is(3, STOPPED)))) {
             if (other == null) {
-                answers.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.takeOver(runner, words == 4)));
+                replies.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.takeOver(runner, words == 4)));
             } else {
-                answers.defer(call, TAKE_OVER_MS, () -> takeOverAt(other, words == 4));
+                replies.defer(call, TAKE_OVER_MS, () -> takeOverAt(other, words == 4));
             }
         } else if (call.is(2, "CHECK")) {
             FollowPlan intended = FollowCommands.plan(call);
-            answers.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.check(intended)));
+            replies.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.check(intended)));
         } else {
             throw Errors.SYNTAX;
         }
@@ -95,7 +95,7 @@ final class LinkReports {
             return new Json().put("phase", "none").toString();
         }
         List<LinkStatus> links = runner.links().stream().map(Link::status).toList();
-        // the link that is least far; without links, no node is connected to the upstream
+        // the link with the least progress; without links, no node is connected to the upstream
         String phase = latest.hasEnded() ? "ended"
                 : links.stream().map(LinkStatus::phase).min(Comparator.naturalOrder()).map(LinkStatus.Phase::text).orElse("stopped");
         NodeView myself = services.view().get().myself();
@@ -107,7 +107,7 @@ final class LinkReports {
                 .put("standaloneServer", latest.standaloneServer() + 1L)
                 .put("phase", phase)
                 .put("problem", runner.problem())
-                .put("refusal", oldServers.doubt())
+                .put("refusal", oldServers.undoProblem())
                 .put("links", links.stream().map(link -> link.json(myself)).toList())
                 .toString();
     }
@@ -116,18 +116,18 @@ final class LinkReports {
         if (runner == null) {
             own.accept(call.reply());
         } else {
-            answers.defer(call, ANSWER_MS, () -> answers.ask(runner, ANSWER_MS, words));
+            replies.defer(call, REPLY_TIMEOUT_MS, () -> replies.forward(runner, REPLY_TIMEOUT_MS, words));
         }
     }
 
     private Frame takeOverAt(NodeView runner, boolean writersStopped) throws IOException {
         if (writersStopped) {
-            Frame answer = answers.ask(runner, TAKE_OVER_MS, List.of("TAKEOVER", STOPPED));
-            // a node of 0.1 does not know the word, and takes over without it
+            Frame answer = replies.forward(runner, TAKE_OVER_MS, List.of("TAKEOVER", STOPPED));
+            // a node of release 0.1 does not know this argument, and takes over without it
             if (!answer.isError() || !answer.text().equals(Errors.SYNTAX.text())) {
                 return answer;
             }
         }
-        return answers.ask(runner, TAKE_OVER_MS, List.of("TAKEOVER"));
+        return replies.forward(runner, TAKE_OVER_MS, List.of("TAKEOVER"));
     }
 }

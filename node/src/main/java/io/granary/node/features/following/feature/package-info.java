@@ -1,6 +1,6 @@
 /**
- * Following as a part of a node: it connects the runner with the two kinds of upstream, and has the commands and the section of INFO
- * that concern both. It contains no step of a protocol.
+ * Following as a feature of a node: it connects the runner with the two kinds of upstream, and has the commands and the INFO section that
+ * concern both. It contains no protocol logic.
  */
 @NullMarked
 package io.granary.node.features.following.feature;

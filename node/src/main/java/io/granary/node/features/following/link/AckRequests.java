@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Finds REPLCONF GETACK in the pieces of a replication log, without decoding it. The word may also occur in a value. That only costs an
- * acknowledgement. For one thread.
+ * Finds REPLCONF GETACK in the chunks of a replication log, without decoding it. The word may also occur in a value, which only costs an
+ * acknowledgement. Not thread-safe.
  */
 final class AckRequests {
 
     private static final byte[] WORD = "\nGETACK\r".getBytes(StandardCharsets.US_ASCII);
 
-    /** How much of the word the bytes so far end with. Its first byte does not occur in it again. */
+    /** The length of the word's prefix with which the bytes so far end. Its first byte does not occur in it again. */
     private int matched;
 
     /** Whether a request ends in the remaining bytes of the next piece. Does not change the position. */

@@ -9,6 +9,6 @@ public record Applied(String id, Checkpoint checkpoint) {
 
     public static Applied of(LinkState state) {
         return new Applied(state.id(), new Checkpoint(
-                Place.inLog(state.offset(), state.database()), SlotCopies.parse(state.slots()), LastSteps.parse(state.last()), 0));
+                ResumePoint.inLog(state.offset(), state.database()), SlotCopies.parse(state.slots()), LastSteps.parse(state.last()), 0));
     }
 }

@@ -5,21 +5,21 @@ import io.granary.slots.SlotSet;
 import java.util.BitSet;
 
 /**
- * A place up to which the owners have all steps.
+ * A point up to which the owners have all steps.
  *
  * @param copyNumbers the number of the copy of each slot that the link has; 0 for other slots
- * @param previous the position of the last step of each slot before the place; 0 if there was none, or if it is not known
+ * @param previous the position of the last step of each slot before the point; 0 if there was none, or if it is unknown
  */
-public record Checkpoint(Place place, long[] copyNumbers, long[] previous, long timeNanos) {
+public record Checkpoint(ResumePoint point, long[] copyNumbers, long[] previous, long timeNanos) {
 
-    /** The same place, without other slots than these. */
+    /** The same checkpoint, restricted to these slots. */
     public Checkpoint only(SlotSet kept) {
         long[] numbers = new long[copyNumbers.length];
         kept.forEach(slot -> numbers[slot] = copyNumbers[slot]);
-        return new Checkpoint(place, numbers, previous, timeNanos);
+        return new Checkpoint(point, numbers, previous, timeNanos);
     }
 
-    /** The slots that the link has at this place. A link with little load asks after each write, so the loop has no calls. */
+    /** The slots that the link has at this point. A lightly loaded link calls this after each write, so the loop has no calls. */
     public SlotSet slots() {
         long[] words = new long[Slot.COUNT / Long.SIZE];
         for (int slot = 0; slot < Slot.COUNT; slot++) {

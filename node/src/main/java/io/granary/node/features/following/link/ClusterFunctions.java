@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Gives the functions of the upstream, which belong to no slot, to each primary of this cluster. A repetition does no harm. */
+/** Sends the functions of the upstream, which belong to no slot, to each primary of this cluster. This is idempotent. */
 final class ClusterFunctions {
 
     private static final byte[] REPLACE = "REPLACE".getBytes(StandardCharsets.US_ASCII);
@@ -35,7 +35,7 @@ final class ClusterFunctions {
         send(adds ? replacing(request, words) : RequestEncoder.encode(words));
     }
 
-    /** The upstream has accepted the change, so there was no such function before. A repetition finds it. */
+    /** The upstream has accepted the change, so there was no such function before. A retry would find one. */
     private static byte[] replacing(Request request, byte[][] words) {
         return request.is(1, "LOAD") ? RequestEncoder.encode(words[0], words[1], REPLACE, words[words.length - 1])
                 : RequestEncoder.encode(words[0], words[1], words[2], REPLACE);

@@ -5,16 +5,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** One copy of an upstream, as far as it has arrived: the snapshot and the replication log after it. */
+/** One copy of an upstream, as far as it has been received: the snapshot and the replication log after it. */
 final class Copy implements AutoCloseable {
 
     private static final String SNAPSHOT = "snapshot.rdb";
 
-    private final Folder folder;
-    /** Names this node as the receiver of the files. */
+    private final Directory directory;
+    /** Identifies this node as the receiver of the files. */
     private final String runner;
     private final long number;
-    private final Place start;
+    private final ResumePoint start;
     private final @Nullable ReceivedSnapshot snapshot;
     private final ReceivedLog log;
     private volatile String id;
@@ -25,9 +25,10 @@ final class Copy implements AutoCloseable {
     private volatile boolean closed;
 
     private Copy(
-            Folder folder, String runner, long number, String id, Place start, @Nullable ReceivedSnapshot snapshot, ReceivedLog log,
+            Directory directory, String runner, long number, String id, ResumePoint start, @Nullable ReceivedSnapshot snapshot,
+                    ReceivedLog log,
             long sentMax) {
-        this.folder = folder;
+        this.directory = directory;
         this.runner = runner;
         this.number = number;
         this.id = id;
@@ -37,13 +38,13 @@ final class Copy implements AutoCloseable {
         this.sentMax = sentMax;
     }
 
-    /** A new copy. The snapshot is that of an offset. */
-    static Copy begin(long number, String id, long offset, Folder folder, String runner, Signal news) throws IOException {
-        Journal.of(runner, number, id, 0).write(folder);
-        ReceivedLog log = new ReceivedLog(folder, offset, news);
+    /** A new copy, whose snapshot was taken at an offset. */
+    static Copy begin(long number, String id, long offset, Directory directory, String runner, Signal wakeup) throws IOException {
+        Journal.of(runner, number, id, 0).write(directory);
+        ReceivedLog log = new ReceivedLog(directory, offset, wakeup);
         try {
-            ReceivedSnapshot snapshot = new ReceivedSnapshot(folder.disk(), folder.file(SNAPSHOT));
-            return new Copy(folder, runner, number, id, Place.first(offset), snapshot, log, 0);
+            ReceivedSnapshot snapshot = new ReceivedSnapshot(directory.disk(), directory.file(SNAPSHOT));
+            return new Copy(directory, runner, number, id, ResumePoint.first(offset), snapshot, log, 0);
         } catch (IOException failure) {
             log.close();
             throw failure;
@@ -51,10 +52,10 @@ final class Copy implements AutoCloseable {
     }
 
     /** A copy that another runner has brought up to an offset. */
-    static Copy resume(LinkState state, Folder folder, String runner, Signal news) throws IOException {
-        Journal.of(runner, state.copyNumber(), state.id(), 0).write(folder);
-        return new Copy(folder, runner, state.copyNumber(), state.id(), Place.inLog(state.offset(), state.database()), null,
-                new ReceivedLog(folder, state.offset(), news), Long.MAX_VALUE);
+    static Copy resume(LinkState state, Directory directory, String runner, Signal wakeup) throws IOException {
+        Journal.of(runner, state.copyNumber(), state.id(), 0).write(directory);
+        return new Copy(directory, runner, state.copyNumber(), state.id(), ResumePoint.inLog(state.offset(), state.database()), null,
+                new ReceivedLog(directory, state.offset(), wakeup), Long.MAX_VALUE);
     }
 
     /**
@@ -62,32 +63,34 @@ final class Copy implements AutoCloseable {
      *
      * @param runner the last runner of the link
      */
-    static @Nullable Copy reopen(LinkState state, Folder folder, String runner, Signal news) throws IOException {
-        Journal journal = Journal.read(folder);
+    static @Nullable Copy reopen(LinkState state, Directory directory, String runner, Signal wakeup) throws IOException {
+        Journal journal = Journal.read(directory);
         if (journal == null || !journal.runner().equals(runner) || journal.copyNumber() != state.copyNumber()) {
             return null;
         }
-        ReceivedLog log = ReceivedLog.reopen(folder, news);
+        ReceivedLog log = ReceivedLog.reopen(directory, wakeup);
         if (log == null) {
             return null;
         }
-        Disk disk = folder.disk();
-        Path file = folder.file(SNAPSHOT);
+        Disk disk = directory.disk();
+        Path file = directory.file(SNAPSHOT);
         if (state.isContinuable() && log.reaches(state.offset())) {
-            return new Copy(folder, runner, state.copyNumber(), journal.id(), Place.inLog(state.offset(), state.database()), null, log, 0);
+            return new Copy(directory, runner, state.copyNumber(), journal.id(), ResumePoint.inLog(state.offset(), state.database()), null,
+                    log, 0);
         }
         if (!state.isContinuable() && journal.snapshotBytes() > 0 && disk.exists(file) && disk.size(file) == journal.snapshotBytes()) {
-            // the owners leave out the keys that they have
-            return new Copy(folder, runner, state.copyNumber(), journal.id(), Place.first(log.start()), ReceivedSnapshot.reopen(disk, file),
+            // the owners skip the keys that they have
+            return new Copy(directory, runner, state.copyNumber(), journal.id(), ResumePoint.first(log.start()),
+                    ReceivedSnapshot.reopen(disk, file),
                     log, 0);
         }
         log.leave();
         return null;
     }
 
-    /** Writes what the files contain. */
-    private void note() throws IOException {
-        Journal.of(runner, number, id, snapshot != null && snapshot.isComplete() ? snapshot.received() : 0).write(folder);
+    /** Writes the journal that describes the files. */
+    private void writeJournal() throws IOException {
+        Journal.of(runner, number, id, snapshot != null && snapshot.isComplete() ? snapshot.received() : 0).write(directory);
     }
 
     long number() {
@@ -95,7 +98,7 @@ final class Copy implements AutoCloseable {
     }
 
     /** Where this node begins to send steps. */
-    Place start() {
+    ResumePoint start() {
         return start;
     }
 
@@ -104,22 +107,22 @@ final class Copy implements AutoCloseable {
         return id;
     }
 
-    /** From here on, the log has another replication ID, because another server continues it. */
+    /** Switches to a new replication ID, because another server continues the log. */
     void rename(String newId) throws IOException {
         id = newId;
-        note();
+        writeJournal();
     }
 
     /**
      * Whether the log contains each change that was sent to an owner. An earlier runner may have sent changes that this one has not
-     * received yet. If another server continued the log from here, it could have other changes in their place, and the owners would leave
-     * them out.
+     * received yet. If another server continued the log from here, it could have different changes at these offsets, and the owners would
+     * skip them.
      */
     boolean hasAllSent() {
         return log.end() >= sentMax;
     }
 
-    /** Earlier runners have ended before the log of the upstream was at this offset. */
+    /** Records that earlier runners have ended before the log of the upstream reached this offset. */
     void earlierRunnersEnded(long offset) {
         sentMax = Math.min(sentMax, offset);
     }
@@ -129,7 +132,7 @@ final class Copy implements AutoCloseable {
         return snapshot;
     }
 
-    /** How many keys the snapshot has, or about as many; -1 if that is not known. */
+    /** The approximate number of keys in the snapshot; -1 if it is unknown. */
     long keysTotal() {
         return keysTotal;
     }
@@ -138,9 +141,9 @@ final class Copy implements AutoCloseable {
         keysTotal = keys;
     }
 
-    /** The whole snapshot has arrived. */
+    /** Called when the whole snapshot has arrived. */
     void snapshotArrived() throws IOException {
-        note();
+        writeJournal();
     }
 
     ReceivedLog log() {
@@ -164,7 +167,7 @@ final class Copy implements AutoCloseable {
         return closed;
     }
 
-    /** Gives the copy up, because the owners cannot get all of it. */
+    /** Abandons the copy, because the owners cannot get all of it. */
     void fail(String reason) throws IOException {
         failure = reason;
         close();
@@ -175,7 +178,7 @@ final class Copy implements AutoCloseable {
         return failure;
     }
 
-    /** Ends the work with the copy. Its files stay for the next run of this node. From any thread. */
+    /** Closes the copy, and keeps its files for the next run of this node. Thread-safe. */
     void leave() throws IOException {
         closed = true;
         log.leave();
@@ -184,7 +187,7 @@ final class Copy implements AutoCloseable {
         }
     }
 
-    /** Gives the copy up and deletes its files. From any thread. */
+    /** Abandons the copy and deletes its files. Thread-safe. */
     @Override
     public void close() throws IOException {
         closed = true;

@@ -1,6 +1,6 @@
 package io.granary.node.features.following.link;
 
-/** The copy cannot continue, so a new one has to begin. */
+/** The copy cannot continue, so a new one must start. */
 final class CopyFailure extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -4,8 +4,8 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.system.Clock;
 
 /**
- * Gives a number to each copy of a slot. A later copy has a higher number, also if another runner makes it. The numbers of two runners
- * never are equal, because they end with a number of the runner. From any thread.
+ * Generates the number of each copy of a slot, which acts as a fencing token. A later copy has a higher number, even if another runner
+ * makes it. The numbers of two runners are never equal, because they end with a number of the runner. Thread-safe.
  */
 final class CopyNumbers {
 
@@ -24,7 +24,7 @@ final class CopyNumbers {
         return FollowPlan.copyNumberAt(last) | runner;
     }
 
-    /** Another copy has this number. The next ones are higher. */
+    /** Records the number of another copy. The next numbers are higher. */
     synchronized void seen(long copyNumber) {
         last = Math.max(last, copyNumber >> FollowPlan.RUNNER_BITS);
     }

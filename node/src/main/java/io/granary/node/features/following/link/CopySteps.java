@@ -3,14 +3,14 @@ package io.granary.node.features.following.link;
 import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
-import io.granary.node.features.following.StepRefusal.Damaged;
+import io.granary.node.features.following.StepRefusal.Corrupt;
 import io.granary.node.features.following.StepRefusal.Ended;
 import io.granary.node.features.following.StepRefusal.Failed;
 import io.granary.node.features.following.StepRefusal.Gap;
-import io.granary.node.features.following.StepRefusal.Later;
 import io.granary.node.features.following.StepRefusal.Rejected;
+import io.granary.node.features.following.StepRefusal.Retryable;
 import io.granary.node.features.following.StepRefusal.Superseded;
-import io.granary.node.features.following.link.Place.Stage;
+import io.granary.node.features.following.link.ResumePoint.Stage;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.Map;
@@ -20,11 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings one copy to the owners of the slots: deletes the keys that the snapshot lacks, then sends the snapshot, and then the log for as
- * long as it comes. After any failure it returns to the last place up to which the owners have everything. For one thread.
+ * Sends one copy to the owners of the slots: deletes the keys that the snapshot lacks, then sends the snapshot, and then the log as it
+ * arrives. After any failure, it rewinds to the last checkpoint up to which the owners have everything. Not thread-safe.
  *
- * <p>New keys may need the room of old values that the snapshot replaces later. So if an owner is full, the runner first sends the rest of
- * the snapshot as SHRINK steps. Afterwards, no old value is much larger than its new one, and a snapshot that fits can end.
+ * <p>New keys may need the memory of old values that the snapshot replaces later. If an owner is out of memory, the runner therefore first
+ * sends the rest of the snapshot as SHRINK steps. Afterwards, no old value is much larger than its new one, and a snapshot that fits can
+ * complete.
  */
 final class CopySteps {
 
@@ -42,32 +43,33 @@ final class CopySteps {
     private final ClusterFunctions functions;
     private final LinkServices services;
     private final Supplier<Owners> connections;
-    private final Signal news;
+    private final Signal wakeup;
     private final Progress progress;
-    private final Results results;
+    private final CrossSlotResults results;
     private final boolean compresses;
     private volatile @Nullable SnapshotSteps snapshot;
     private volatile @Nullable String problem;
-    private long waitMs = RETRY_MS;
+    private long backoffMs = RETRY_MS;
     private String logged = "";
-    /** Whether the last attempt has ended at an owner whose memory is full. */
-    private boolean lacksRoom;
-    /** Whether the owners have got the values that make room. */
+    /** Whether the last attempt has failed at an owner that is out of memory. */
+    private boolean outOfMemory;
+    /** Whether the owners have received the values that free memory. */
     private boolean shrunk;
 
     /**
      * @param start where the steps begin
-     * @param moved brings the slots that move to the upstream; null if the upstream is no cluster
-     * @param connections makes new connections to the owners
-     * @param news is raised when more of the log has arrived, when owners answer, and when the copy is given up
-     * @param confirmed gets each place up to which the owners have everything
+     * @param moved copies the slots that move to the upstream; null if the upstream is no cluster
+     * @param connections opens new connections to the owners
+     * @param wakeup is raised when more of the log has arrived, when owners reply, and when the copy is abandoned
+     * @param confirmed gets each checkpoint up to which the owners have everything
      */
     CopySteps(
             Copy copy, SnapshotNames names, Target target, Checkpoint start, @Nullable MovedSlots moved, LeftOut leftOut,
-            ClusterFunctions functions, LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
+            ClusterFunctions functions, LinkServices services, Supplier<Owners> connections, Signal wakeup,
+                    Consumer<Checkpoint> confirmed) {
         this.copy = copy;
         this.names = names;
-        results = new Results(copy.number());
+        results = new CrossSlotResults(copy.number());
         this.target = target;
         this.moved = moved;
         slots = start.slots();
@@ -76,29 +78,29 @@ final class CopySteps {
         this.services = services;
         compresses = services.compresses(target);
         this.connections = connections;
-        this.news = news;
-        progress = new Progress(start, services.clock(), place -> {
+        this.wakeup = wakeup;
+        progress = new Progress(start, services.clock(), point -> {
             problem = null;
             logged = "";
-            waitMs = RETRY_MS;
-            confirmed.accept(place);
+            backoffMs = RETRY_MS;
+            confirmed.accept(point);
         });
     }
 
     /**
-     * Returns when the copy was given up.
+     * Returns when the copy was abandoned.
      *
-     * @throws CopyFailure if a new copy has to begin
-     * @throws StepException if another runner goes on
+     * @throws CopyFailure if a new copy must start
+     * @throws StepException if another runner continues
      */
     void run() throws CopyFailure, StepException, InterruptedException {
         while (!copy.isClosed()) {
             try (Owners owners = connections.get()) {
                 send(progress.rewind(), owners);
             } catch (StepException refused) {
-                lacksRoom = refused.refusal().text().startsWith("OOM command not allowed");
+                outOfMemory = refused.refusal().text().startsWith("OOM command not allowed");
                 // after any other failure, an owner may have lost these values
-                shrunk &= lacksRoom;
+                shrunk &= outOfMemory;
                 recover(refused.refusal());
             } catch (IOException reason) {
                 shrunk = false;
@@ -116,17 +118,17 @@ final class CopySteps {
                 moved.seen(copyNumber);
                 copyAgain(SlotSet.of(slot));
             }
-            case Damaged(int slot, _) when moved != null -> copyAgain(SlotSet.of(slot));
-            // the owner may have returned empty, and its slots without steps would never show that
-            case Gap(int slot, long position) when moved != null && position == Gap.NOT_CLEARED -> copyAgain(slotsBeside(slot));
+            case Corrupt(int slot, _) when moved != null -> copyAgain(SlotSet.of(slot));
+            // the owner may have restarted empty, and its slots without steps would never reveal that
+            case Gap(int slot, long position) when moved != null && position == Gap.NOT_CLEARED -> copyAgain(slotsOfSameOwner(slot));
             case Superseded _, Ended _ -> throw new StepException(refusal);
-            case Damaged _ -> throw new CopyFailure(refusal.text());
-            case Gap gap -> goBack(gap);
+            case Corrupt _ -> throw new CopyFailure(refusal.text());
+            case Gap gap -> rewindBefore(gap);
             // the next snapshot contains the result of this change. But a value of a snapshot would be rejected again
             case Rejected _ when progress.confirmed().stage() == Stage.LOG ->
                 throw new CopyFailure("the cluster cannot repeat a change of the source: " + refusal.text());
             case Rejected _, Failed _ -> retry(refusal.text(), RETRY_MS_MAX);
-            case Later _ -> retry(refusal.text(), waitMs);
+            case Retryable _ -> retry(refusal.text(), backoffMs);
         }
     }
 
@@ -135,20 +137,20 @@ final class CopySteps {
         Thread.sleep(RETRY_MS);
     }
 
-    /** Returns to a checkpoint before the steps that an owner has lost. */
-    private void goBack(Gap gap) throws CopyFailure, InterruptedException {
+    /** Rewinds to a checkpoint before the steps that an owner has lost. */
+    private void rewindBefore(Gap gap) throws CopyFailure, InterruptedException {
         services.log().notice("An owner has lost changes of the followed server, which are sent again: " + gap.text());
         if (progress.forgetAfter(gap.slot(), gap.position())) {
-            retry(gap.text(), waitMs);
+            retry(gap.text(), backoffMs);
         } else if (moved != null) {
-            progress.lose(slotsBeside(gap.slot()));
+            progress.lose(slotsOfSameOwner(gap.slot()));
         } else {
             throw new CopyFailure("an owner has lost changes that are no longer known here: " + gap.text());
         }
     }
 
     /** The slots with the same owner, which may have lost changes of all of them. */
-    private SlotSet slotsBeside(int slot) {
+    private SlotSet slotsOfSameOwner(int slot) {
         ClusterView view = services.view().get();
         return progress.slots().filter(each -> each == slot || Objects.equals(view.owner(each), view.owner(slot)));
     }
@@ -160,29 +162,29 @@ final class CopySteps {
             services.log().notice("The changes of the followed server wait: " + reason);
         }
         Thread.sleep(afterMs);
-        waitMs = Math.min(RETRY_MS_MAX, 2 * waitMs);
+        backoffMs = Math.min(RETRY_MS_MAX, 2 * backoffMs);
     }
 
-    private void send(Place from, Owners owners) throws IOException, CopyFailure, InterruptedException {
-        Place place = from;
-        if (place.stage() == Stage.CLEAR) {
+    private void send(ResumePoint from, Owners owners) throws IOException, CopyFailure, InterruptedException {
+        ResumePoint point = from;
+        if (point.stage() == Stage.CLEAR) {
             dropMovedSlots();
             for (int slot : progress.slots().toArray()) {
-                Outlet owner = owners.of(slot);
+                StepConnection owner = owners.of(slot);
                 names.send(slot, owner);
                 owner.clear(slot, progress.copyNumber(slot));
             }
-            place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
-            confirm(place, owners);
+            point = new ResumePoint(Stage.SNAPSHOT, 0, 0, from.offset());
+            confirm(point, owners);
         }
-        if (place.stage() == Stage.SNAPSHOT) {
-            if (lacksRoom && !shrunk) {
-                sendSnapshot(place, true, owners);
+        if (point.stage() == Stage.SNAPSHOT) {
+            if (outOfMemory && !shrunk) {
+                sendSnapshot(point, true, owners);
                 owners.awaitAll();
                 shrunk = true;
             }
-            place = sendSnapshot(place, false, owners);
-            confirm(place, owners);
+            point = sendSnapshot(point, false, owners);
+            confirm(point, owners);
         }
         dropMovedSlots();
         for (Map.Entry<Integer, Long> step : progress.lastSteps(services.view().get()).entrySet()) {
@@ -191,13 +193,13 @@ final class CopySteps {
         if (target.isCluster() && moved == null) {
             results.find(owners.reading(target.home()));
         }
-        try (LogSteps steps = new LogSteps(place, target, leftOut, functions, owners, progress, results, services)) {
+        try (LogSteps steps = new LogSteps(point, target, leftOut, functions, owners, progress, results, services)) {
             while (!copy.isClosed()) {
                 boolean more = steps.step(copy.log(), Long.MAX_VALUE);
                 if (!more) {
                     owners.flush();
                 }
-                progress.at(steps.place(), owners, !more);
+                progress.at(steps.point(), owners, !more);
                 if (progress.oldest().stage() == Stage.LOG) {
                     names.close();
                     copy.deleteTo(progress.oldest().offset());
@@ -206,13 +208,13 @@ final class CopySteps {
                     more |= moved.update(steps, owners, progress);
                 }
                 if (!more) {
-                    news.await(IDLE_MS);
+                    wakeup.await(IDLE_MS);
                 }
             }
         }
     }
 
-    private Place sendSnapshot(Place from, boolean shrinks, Owners owners) throws IOException, CopyFailure {
+    private ResumePoint sendSnapshot(ResumePoint from, boolean shrinks, Owners owners) throws IOException, CopyFailure {
         try (SnapshotSteps steps = new SnapshotSteps(
                 from, shrinks, compresses, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
             snapshot = shrinks ? snapshot : steps;
@@ -227,13 +229,13 @@ final class CopySteps {
         }
     }
 
-    /** Waits until the owners have everything up to a place. */
-    private void confirm(Place place, Owners owners) throws IOException, InterruptedException {
+    /** Waits until the owners have everything up to a point. */
+    private void confirm(ResumePoint point, Owners owners) throws IOException, InterruptedException {
         owners.flush();
-        progress.at(place, owners, true);
+        progress.at(point, owners, true);
         while (progress.isAwaited() && !copy.isClosed()) {
-            news.await(IDLE_MS);
-            progress.at(place, owners, true);
+            wakeup.await(IDLE_MS);
+            progress.at(point, owners, true);
         }
     }
 
@@ -245,7 +247,7 @@ final class CopySteps {
         return now == null ? 0 : now.keys();
     }
 
-    /** Why the steps stand still; null if they do not. */
+    /** Why the steps are stalled; null if they are not. */
     @Nullable String problem() {
         return problem == null && moved != null ? moved.problem() : problem;
     }

@@ -9,16 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what the files of a copy contain, in a file beside them. So this node can go on with them when it has been restarted.
+ * A file that describes the files of a copy, so that this node can continue with them after a restart.
  *
- * <p>The operating system still has all that the node has written before it ended, but perhaps not if the machine has failed. So the files
- * count only until the machine is started again.
+ * <p>The page cache still has all that the node wrote before it exited, but not if the machine has failed. The files are therefore valid
+ * only until the machine reboots.
  *
- * @param machine names this run of the machine
- * @param runner names the runner that has received the files
+ * @param machine the boot ID of the machine
+ * @param runner identifies the runner that has received the files
  * @param copyNumber the number of the copy
  * @param id the replication ID of the upstream at the end of the log
- * @param snapshotBytes the length of the snapshot; 0 as long as it has not arrived
+ * @param snapshotBytes the length of the snapshot; 0 until it has arrived
  */
 record Journal(String machine, String runner, long copyNumber, String id, long snapshotBytes) {
 
@@ -27,11 +27,11 @@ record Journal(String machine, String runner, long copyNumber, String id, long s
     private static final int LINES = 5;
 
     static Journal of(String runner, long copyNumber, String id, long snapshotBytes) {
-        return new Journal(presentMachine(), runner, copyNumber, id, snapshotBytes);
+        return new Journal(bootId(), runner, copyNumber, id, snapshotBytes);
     }
 
-    /** The run of this machine; empty if the system does not tell it. */
-    private static String presentMachine() {
+    /** The boot ID of this machine; empty if the system does not provide it. */
+    private static String bootId() {
         try {
             return Files.readString(MACHINE).strip();
         } catch (IOException _) {
@@ -39,19 +39,19 @@ record Journal(String machine, String runner, long copyNumber, String id, long s
         }
     }
 
-    void write(Folder folder) throws IOException {
+    void write(Directory directory) throws IOException {
         String lines = String.join("\n", machine, runner, Long.toString(copyNumber), id, Long.toString(snapshotBytes)) + "\n";
-        try (Replacement next = new Replacement(folder.disk(), folder.file(NAME + ".new"), folder.file(NAME), 0)) {
+        try (Replacement next = new Replacement(directory.disk(), directory.file(NAME + ".new"), directory.file(NAME), 0)) {
             next.write(StandardCharsets.US_ASCII.encode(lines));
             next.commit();
         }
     }
 
-    /** The journal of a folder; null if there is none, or if its files may be damaged. */
-    static @Nullable Journal read(Folder folder) {
+    /** The journal of a directory; null if there is none, or if its files may be corrupt. */
+    static @Nullable Journal read(Directory directory) {
         try {
-            List<String> lines = new String(folder.disk().read(folder.file(NAME)), StandardCharsets.US_ASCII).lines().toList();
-            if (lines.size() != LINES || lines.getFirst().isEmpty() || !lines.getFirst().equals(presentMachine())) {
+            List<String> lines = new String(directory.disk().read(directory.file(NAME)), StandardCharsets.US_ASCII).lines().toList();
+            if (lines.size() != LINES || lines.getFirst().isEmpty() || !lines.getFirst().equals(bootId())) {
                 return null;
             }
             return new Journal(lines.get(0), lines.get(1), Long.parseLong(lines.get(2)), lines.get(3), Long.parseLong(lines.get(4)));

@@ -4,40 +4,40 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the owners are behind the upstream. As long as the log arrives without a break, this is the time from the arrival of a change at
- * this node until the owners have it. After a break, changes arrive that are old already. So this node asks the upstream once a second
- * where its log ends, and remembers the last such moment whose changes the owners have.
+ * The replication lag of the owners behind the upstream. While the log arrives without interruption, it is the time from the arrival of a
+ * change at this node until the owners have it. After an outage, changes are already old when they arrive. This node therefore polls the
+ * end of the upstream's log once per second, and remembers the last such sample whose changes the owners have.
  */
 public final class Lag {
 
     public static final long UNKNOWN = -1;
 
-    /** Older moments show that there was a break. */
-    private static final long BREAK_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** An older sample shows that there was an outage. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** The end of the log that had arrived at some moment. */
     private long offset;
     private long sinceNanos;
-    /** How long the owners took to get to the last such end. */
+    /** How long the owners took to reach the last such end. */
     private long lastNanos;
 
-    /** Where the log of the upstream ended at a moment. */
-    private record Moment(long offset, long nanos) {}
+    /** The end of the upstream's log at one time. */
+    private record Sample(long offset, long nanos) {}
 
-    /** The last moment whose changes the owners have. */
-    private @Nullable Moment complete;
-    /** The next one of which this will be examined. */
-    private @Nullable Moment next;
-    private @Nullable Moment latest;
+    /** The last sample whose changes the owners have. */
+    private @Nullable Sample complete;
+    /** The next sample that the owners have to reach. */
+    private @Nullable Sample next;
+    private @Nullable Sample latest;
 
-    /** The upstream has said where its log ended when it was asked. */
-    synchronized void told(long end, long askedNanos) {
-        latest = new Moment(end, askedNanos);
+    /** Records the end of the upstream's log at the time of a poll. */
+    synchronized void onUpstreamEnd(long end, long askedNanos) {
+        latest = new Sample(end, askedNanos);
         next = next == null ? latest : next;
     }
 
     /**
-     * Measures. Called several times a second.
+     * Updates the lag. Called several times per second.
      *
      * @param arrived the end of the log that has arrived
      * @param confirmed the offset up to which the owners have everything
@@ -57,13 +57,13 @@ public final class Lag {
         }
     }
 
-    /** The time in milliseconds; 0 if the owners have everything, and {@link #UNKNOWN} before the first moment whose changes they have. */
+    /** The lag in milliseconds; 0 if the owners have everything, and {@link #UNKNOWN} before they have reached the first sample. */
     synchronized long ms(long arrived, long confirmed, long nowNanos) {
         if (complete == null) {
             return UNKNOWN;
         }
         long ageNanos = nowNanos - complete.nanos();
-        if (ageNanos > BREAK_NANOS) {
+        if (ageNanos > OUTAGE_NANOS) {
             return TimeUnit.NANOSECONDS.toMillis(ageNanos);
         }
         long open = confirmed < offset ? nowNanos - sinceNanos : 0;

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The last step that each owner has got. A node keeps its changes in their order. So an owner that has this step has all steps before it,
- * in all its slots.
+ * The last step that each owner has received. A node keeps its changes in order, so an owner that has this step has all earlier steps, in
+ * all its slots.
  */
 public final class LastSteps {
 

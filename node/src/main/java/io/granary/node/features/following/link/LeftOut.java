@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the operator does not want to copy: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with
- * {@code *} stands for all that begin so. Messages and the definitions of search indexes are always left out, because they change no
- * key. The take-over names the indexes ({@link ShardWrites}). The keys that say how far the upstream has followed another
- * server are left out, too, because they would replace those of this cluster.
+ * The filter of what is not copied: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with {@code *}
+ * is a prefix. Pub/sub messages and the definitions of search indexes are always left out, because they change no key. The take-over lists
+ * the indexes ({@link ShardWrites}). The markers with which the upstream has followed another server are left out, too, because they would
+ * overwrite those of this cluster.
  */
 final class LeftOut {
 
@@ -43,12 +43,12 @@ final class LeftOut {
         return has(types, name.toLowerCase(Locale.ROOT));
     }
 
-    /** Whether no owner gets a key. */
+    /** Whether a key is left out. */
     static boolean hasKey(MemorySegment key, long length) {
         return ReservedKeys.isOfFollowing(key, 0, Math.toIntExact(length));
     }
 
-    /** Whether no owner gets a request of the log. */
+    /** Whether a request of the log is left out. */
     boolean hasCommand(Request request) {
         return SearchDefinitions.contain(request) || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH")
                 || (request.count() > 1 && ReservedKeys.isOfFollowing(request.bytes(), request.offset(1), request.length(1)))

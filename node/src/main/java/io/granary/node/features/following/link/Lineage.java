@@ -18,19 +18,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * the primary of                       may lack
- * a move-in                            the changes of the last minute. That much may be lost in a failover
+ * a migration into the cluster         the changes of the last minute. That much may be lost in a failover
  * an active site                       no change
  * an active site with a write quorum   the changes of the last minute that it has not reported as confirmed
  * </pre>
  *
- * <p>A primary sends its log before the quorum has it. So each failover may lose changes that the standby has, and that no client was told
- * of. They must not hold the link.
+ * <p>A primary sends its log before the quorum has it. So each failover may lose changes that the standby has, and that were acknowledged
+ * to no client. They must not hold the link.
  */
 public final class Lineage {
 
     private static final long TOLERATED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The end of the received log at a time, and that of its last change. */
+    /** The end of the received log at one time, and that of its last change. */
     private record Sample(long nanos, long offset, long changesEnd) {}
 
     /** Whether the cluster is a standby. */
@@ -48,14 +48,14 @@ public final class Lineage {
     @GuardedBy("this")
     private long floor;
 
-    /** The offset of the last change that the owners have from earlier runners; empty until the owners were asked. */
+    /** The offset of the last change that the owners have from earlier runners; empty until the owners were queried. */
     @GuardedBy("this")
     private OptionalLong atOwners = OptionalLong.empty();
 
     @GuardedBy("this")
     private final Deque<Sample> lastMinute = new ArrayDeque<>();
 
-    /** The replication ID of a primary whose copy may begin, although it has not replaced the keys yet; empty for none. */
+    /** The replication ID of a primary whose copy may start, although it has not replaced the keys yet; empty for none. */
     @GuardedBy("this")
     private String admittedId = "";
 
@@ -63,7 +63,7 @@ public final class Lineage {
     @GuardedBy("this")
     private String refusedId = "";
 
-    /** When an accepted primary was last asked. */
+    /** When an accepted primary was last polled. */
     @GuardedBy("this")
     private OptionalLong seenNanos = OptionalLong.empty();
 
@@ -71,7 +71,7 @@ public final class Lineage {
         this.standby = standby;
     }
 
-    /** Takes what an earlier runner has stored. A runner of 0.2.0 stores only its checkpoint. */
+    /** Adopts what an earlier runner has stored. A runner of release 0.2.0 stores only its checkpoint. */
     synchronized void inherit(LinkState state) {
         String[] words = state.lineage().split(" ");
         if (words.length == 2 && (!state.isContinuable() || words[0].equals(state.id()))) {
@@ -103,7 +103,7 @@ public final class Lineage {
         return copy == null ? storedId : copy.id();
     }
 
-    /** The owners get this copy from now on. It continues their keys, or replaces them. */
+    /** Called when the owners start to get this copy, which continues their keys or replaces them. */
     synchronized void adopt(Copy next) {
         copy = next;
         if (next.snapshot() != null) {
@@ -114,7 +114,10 @@ public final class Lineage {
         }
     }
 
-    /** Notes how far the log has arrived. Called once a second. The last minute ends with the last change, however long ago that was. */
+    /**
+     * Records how much of the log has arrived. Called once per second. The last minute ends with the last change, however long ago that
+     * was.
+     */
     synchronized void sample(long nowNanos) {
         if (copy != null && (lastMinute.isEmpty() || lastMinute.getLast().offset() < copy.log().end())) {
             lastMinute.add(new Sample(nowNanos, copy.log().end(), copy.log().changesEnd()));
@@ -135,23 +138,23 @@ public final class Lineage {
         return copy != null && needsAllChanges(primary) ? Math.max(floor, Math.max(copy.log().changesEnd(), atOwners.orElse(0))) : floor;
     }
 
-    /** A primary with the ID of the copy has lost nothing. Its answer may only be older than the log that has arrived since. */
+    /** A primary with the ID of the copy has lost nothing. Its reply may only be older than the log that has arrived since. */
     @GuardedBy("this")
     private boolean needsAllChanges(Primary primary) {
         return standby && !primary.hasQuorum() && !primary.id().equals(id());
     }
 
-    /** Whether only the owners can tell if a primary lacks changes, because they may have more than this runner has received. */
+    /** Whether only the owners can show if a primary lacks changes, because they may have more than this runner has received. */
     synchronized boolean needsOwners(Primary primary) {
         return copy != null && !copy.hasAllSent() && atOwners.isEmpty() && needsAllChanges(primary);
     }
 
-    /** The last change at the owners ends at this offset. */
+    /** Records the offset at which the last change at the owners ends. */
     synchronized void ownersHave(long offset) {
         atOwners = OptionalLong.of(offset);
     }
 
-    /** A primary has answered a question from this time. */
+    /** Records the reply of a primary to a request that was sent at this time. */
     synchronized void saw(Primary primary, long askedNanos) {
         if (accepts(primary)) {
             seenNanos = OptionalLong.of(askedNanos);
@@ -182,9 +185,9 @@ public final class Lineage {
     }
 
     /**
-     * An accepted primary has begun a snapshot.
+     * Called when an accepted primary has started a snapshot.
      *
-     * @param snapshotId differs from the primary's former ID if it has restarted since, or has begun a backlog for this replica
+     * @param snapshotId differs from the primary's previous ID if it has restarted since, or has created a backlog for this replica
      */
     synchronized void admit(Primary primary, String snapshotId) throws IOException {
         if (!isEmpty() && !isAdmitted(primary) && !snapshotId.equals(primary.id())) {
@@ -197,7 +200,7 @@ public final class Lineage {
         return !refusedId.isEmpty();
     }
 
-    /** The operator allows a new copy from the primary because of which the link is held. Returns false if it is not held. */
+    /** Allows a new copy from the primary because of which the link is held, at the operator's request. Returns false if it is not held. */
     synchronized boolean release() {
         if (!isHeld()) {
             return false;

@@ -8,7 +8,7 @@ import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.features.following.link.LinkStatus.Phase;
-import io.granary.node.features.following.link.Place.Stage;
+import io.granary.node.features.following.link.ResumePoint.Stage;
 import io.granary.node.features.following.link.RunnerStore.Receiver;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.slots.Slot;
@@ -25,36 +25,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link of this node to one upstream. One thread receives ({@link Intake}), another brings what has arrived to the owners of the slots
- * ({@link CopySteps}), and stores how far it has come ({@link RunnerStore}).
+ * The link of this node to one upstream. One thread receives ({@link UpstreamReceiver}). Another sends what has arrived to the owners of
+ * the slots ({@link CopySteps}), and stores its progress ({@link RunnerStore}).
  */
-public final class Link implements Intake.Listener, AutoCloseable {
+public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
 
     private static final long RETRY_MS = 200;
     private static final long STORED_MS = 1000;
     private static final int PING_BYTES_MAX = 1024;
     private static final int BUSY_SECONDS = 4;
-    /** The upstream pays for each new copy, so the time between them grows. */
+    /** Each new copy is expensive for the upstream, so they have an exponential backoff. */
     private static final long NEW_COPY_MS = 5000;
     private static final long NEW_COPY_MS_MAX = 600_000;
 
     private final FollowPlan plan;
     private final UpstreamKind kind;
-    /** The name beside the stored state; empty for an upstream without cluster mode. */
+    /** The name under which the state is stored; empty for an upstream without cluster mode. */
     private final String shardName;
     private final CopyNumbers copyNumbers;
     private final LinkServices services;
-    private final Folder folder;
+    private final Directory directory;
     private final Target target;
     private final UpstreamServers servers;
     private final Lineage lineage;
-    private final Intake intake;
+    private final UpstreamReceiver upstreamReceiver;
     private final OwnerConnections connections;
     private final Lag lag = new Lag();
-    private final Signal news = new Signal();
+    private final Signal wakeup = new Signal();
     private final Thread thread;
     /** Empty until the link has found or begun a copy. */
-    private final AtomicReference<@Nullable PresentCopy> present = new AtomicReference<>();
+    private final AtomicReference<@Nullable CurrentCopy> current = new AtomicReference<>();
 
     private volatile UpstreamShard shard;
     /** Belongs to the copy that the thread sends, which another one may have replaced. Null unless the upstream is a cluster. */
@@ -71,7 +71,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     private volatile int busySeconds;
     private volatile boolean closed;
 
-    /** Names this run of the link. It is final before the intake starts. */
+    /** Identifies this run of the link. It is final before the receiver starts. */
     private String runner = UUID.randomUUID().toString();
     /** Only for the thread of the link. */
     private long newCopyMs = NEW_COPY_MS / 2;
@@ -80,23 +80,23 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     /**
      * @param shardName the name of the link to a shard of a cluster; empty for an upstream without cluster mode
-     * @param isNew whether a stored state is out of date
+     * @param isNew whether a stored state is outdated
      * @param copyNumbers shared by all links
-     * @param files the parent of the folders of all links
+     * @param files the parent of the directories of all links
      */
     Link(FollowPlan plan, UpstreamKind kind, String shardName, boolean isNew, UpstreamShard shard, CopyNumbers copyNumbers,
-            LinkServices services, Folder files) {
+            LinkServices services, Directory files) {
         this.plan = plan;
         this.kind = kind;
         this.shardName = shardName;
         this.shard = shard;
         this.copyNumbers = copyNumbers;
         this.services = services;
-        folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
+        directory = files.subdirectory(shardName.isEmpty() ? "link" : shardName);
         target = new Target(plan, shard);
         lineage = new Lineage(target.isStandby());
-        servers = new UpstreamServers(plan, kind.questions(plan), shard, services);
-        intake = new Intake(plan, kind, servers, lineage, services, folder, this, lag);
+        servers = new UpstreamServers(plan, kind.queries(plan), shard, services);
+        upstreamReceiver = new UpstreamReceiver(plan, kind, servers, lineage, services, directory, this, lag);
         connections = new OwnerConnections(services);
         thread = services.threads().unstarted("follow-steps", () -> run(isNew));
     }
@@ -106,14 +106,14 @@ public final class Link implements Intake.Listener, AutoCloseable {
     }
 
     private void run(boolean isNew) {
-        try (intake; RunnerStore stored = services.store(plan)) {
+        try (upstreamReceiver; RunnerStore stored = services.store(plan)) {
             LinkState known = read(stored);
             copyNumbers.seen(Math.max(plan.firstCopyNumber(), known == null ? 0 : known.copyNumber()));
-            intake.start(resume(isNew ? null : known, stored));
+            upstreamReceiver.start(resume(isNew ? null : known, stored));
             while (!closed) {
-                PresentCopy now = present.get();
+                CurrentCopy now = current.get();
                 if (now == null || now.copy().isClosed()) {
-                    news.await(RETRY_MS);
+                    wakeup.await(RETRY_MS);
                 } else {
                     send(now.copy(), now.confirmed(), stored);
                 }
@@ -139,7 +139,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
         }
     }
 
-    /** Makes the copy of the last runner the present one. Returns null if this node cannot continue it. */
+    /** Makes the copy of the last runner the current one. Returns null if this node cannot continue it. */
     private @Nullable Copy resume(@Nullable LinkState found, RunnerStore stored) throws IOException {
         LinkState ofPlan = found != null && found.copyNumber() >= plan.firstCopyNumber() ? found : null;
         if (ofPlan != null) {
@@ -148,41 +148,41 @@ public final class Link implements Intake.Listener, AutoCloseable {
         }
         Copy copy = open(ofPlan, stored);
         if (copy != null && copy.start().stage() == Stage.LOG) {
-            // before the intake asks whether a primary has all changes of the copy
+            // before the receiver checks whether a primary has all changes of the copy
             lineage.adopt(copy);
         }
         if (found != null) {
             servers.inherit(found.servers());
             if (copy != null) {
-                present.set(new PresentCopy(copy, new Checkpoint(
+                current.set(new CurrentCopy(copy, new Checkpoint(
                         copy.start(), SlotCopies.parse(found.slots()), LastSteps.parse(found.last()), services.clock().nanos())));
             }
         }
         return copy;
     }
 
-    /** Opens the files of an earlier run of this node, or else notes in the cluster that this node receives from now on. */
+    /** Opens the files of an earlier run of this node, or else records in the cluster that this node receives from now on. */
     private @Nullable Copy open(@Nullable LinkState state, RunnerStore stored) throws IOException {
         Receiver last = stored.receiver(shardName);
         if (state != null && last != null) {
-            Copy own = Copy.reopen(state, folder, last.run(), news);
+            Copy own = Copy.reopen(state, directory, last.run(), wakeup);
             if (own != null) {
                 runner = last.run();
-                services.log().notice("Going on with the received log of " + name() + " up to offset " + own.log().end());
+                services.log().notice("Continuing with the received log of " + name() + " up to offset " + own.log().end());
                 return own;
             }
         }
-        folder.delete();
-        folder.create();
+        directory.delete();
+        directory.create();
         // no step is sent before a later runner would learn of this one
         stored.write(shardName, new Receiver(runner));
         services.awaitStored(STORED_MS);
         if (state == null || !state.isContinuable()) {
             return null;
         }
-        Copy resumed = Copy.resume(state, folder, runner, news);
+        Copy resumed = Copy.resume(state, directory, runner, wakeup);
         if (last == null && kind.swapsRoles()) {
-            // a planned switch has stored the state, and no runner has sent a step
+            // a switchover has stored the state, and no runner has sent a step
             resumed.earlierRunnersEnded(state.offset());
         }
         return resumed;
@@ -196,27 +196,27 @@ public final class Link implements Intake.Listener, AutoCloseable {
         }
     }
 
-    /** Makes the new copy the present one. */
+    /** Makes the new copy the current one. */
     @Override
     public Copy begin(String id, long offset) throws IOException {
-        PresentCopy former = present.get();
+        CurrentCopy former = current.get();
         if (former != null) {
             former.copy().close();
         }
-        Copy copy = Copy.begin(copyNumbers.next(), id, offset, folder, runner, news);
+        Copy copy = Copy.begin(copyNumbers.next(), id, offset, directory, runner, wakeup);
         Checkpoint start = new Checkpoint(
                 copy.start(), SlotCopies.of(target.slots(shard), copy.number()), new long[Slot.COUNT], services.clock().nanos());
-        present.set(former == null ? new PresentCopy(copy, start) : former.next(copy, start));
+        current.set(former == null ? new CurrentCopy(copy, start) : former.next(copy, start));
         if (closed) {
             copy.close();
         }
-        news.raise();
+        wakeup.raise();
         return copy;
     }
 
     @Override
     public long lastChangeAtOwners() throws IOException {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         if (now == null) {
             return 0;
         }
@@ -229,28 +229,28 @@ public final class Link implements Intake.Listener, AutoCloseable {
         SlotMarkers markers = new OwnerMarkers(services).read(view, false);
         long[] copies = now.confirmed().copyNumbers();
         return IntStream.of(now.confirmed().slots().toArray()).filter(slot -> markers.copyNumber(slot) == copies[slot])
-                .mapToLong(slot -> Place.offsetOf(markers.position(slot))).max().orElse(0);
+                .mapToLong(slot -> ResumePoint.offsetOf(markers.position(slot))).max().orElse(0);
     }
 
-    /** Changes what is known of a copy, unless another one has replaced it. */
-    private void update(Copy copy, UnaryOperator<PresentCopy> change) {
-        present.updateAndGet(now -> now != null && now.copy() == copy ? change.apply(now) : now);
+    /** Updates the state of a copy, unless another one has replaced it. */
+    private void update(Copy copy, UnaryOperator<CurrentCopy> change) {
+        current.updateAndGet(now -> now != null && now.copy() == copy ? change.apply(now) : now);
     }
 
     /** Sends a copy to the owners, until it is closed. */
     private void send(Copy copy, Checkpoint first, RunnerStore stored) throws InterruptedException, IOException {
-        moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
-        try (SnapshotNames names = new SnapshotNames(folder)) {
-            Checkpoint start = first.place().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, names, stored);
+        moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, directory, wakeup, services) : null;
+        try (SnapshotNames names = new SnapshotNames(directory)) {
+            Checkpoint start = first.point().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, names, stored);
             if (start == null) {
                 return;
             }
             CopySteps steps = new CopySteps(copy, names, target, start, moved, new LeftOut(plan.leaveOut()),
-                    new ClusterFunctions(services), services, () -> owners(copy), news, place -> confirmed(copy, place, stored));
+                    new ClusterFunctions(services), services, () -> owners(copy), wakeup, point -> confirmed(copy, point, stored));
             update(copy, now -> now.sentBy(steps));
             steps.run();
         } catch (StepException refused) {
-            services.log().notice("This node gives up the link to " + name() + ": " + refused.refusal().text());
+            services.log().notice("This node abandons the link to " + name() + ": " + refused.refusal().text());
             if (refused.refusal() instanceof StepRefusal.Superseded) {
                 // If this node is still the runner, no other one continues this copy
                 stored.write(shardName, LinkState.begun(copy.number(), servers.known(), "", lineage.text()));
@@ -261,13 +261,14 @@ public final class Link implements Intake.Listener, AutoCloseable {
             copy.fail(failure.reason());
             boolean lasted = copy.number() < FollowPlan.copyNumberAt(services.clock().unixMs() - 2 * NEW_COPY_MS_MAX);
             newCopyMs = lasted ? NEW_COPY_MS : Math.min(NEW_COPY_MS_MAX, 2 * newCopyMs);
-            intake.renew(newCopyMs, failure.reason());
+            upstreamReceiver.renew(newCopyMs, failure.reason());
         }
     }
 
     /**
      * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep
-     * their keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
+     * their keys, and the next runner finds the state of the previous copy. Returns where the steps begin, or null if the copy was
+     * abandoned.
      */
     private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, SnapshotNames names, RunnerStore stored)
             throws IOException, CopyFailure {
@@ -288,20 +289,20 @@ public final class Link implements Intake.Listener, AutoCloseable {
     }
 
     private Owners owners(Copy copy) {
-        return new Owners(services, owner -> connections.dial(owner, name(), copy.number()), news);
+        return new Owners(services, owner -> connections.dial(owner, name(), copy.number()), wakeup);
     }
 
-    /** The owners have everything up to a checkpoint. */
+    /** Called when the owners have everything up to a checkpoint. */
     private void confirmed(Copy copy, Checkpoint checkpoint, RunnerStore stored) {
-        incomplete = checkpoint.place().stage() != Stage.LOG;
+        incomplete = checkpoint.point().stage() != Stage.LOG;
         update(copy, now -> now.at(checkpoint));
         connections.confirmed();
         problem = null;
-        Place place = checkpoint.place();
-        if (place.stage() == Stage.LOG) {
+        ResumePoint point = checkpoint.point();
+        if (point.stage() == Stage.LOG) {
             try {
                 stored.update(shardName, copy.number(), services.clock().nanos(), () -> new LinkState(
-                        copy.number(), copy.id(), place.offset(), place.database(), servers.known(),
+                        copy.number(), copy.id(), point.offset(), point.database(), servers.known(),
                         SlotCopies.text(checkpoint.copyNumbers()),
                         LastSteps.text(checkpoint.copyNumbers(), checkpoint.previous(), services.view().get()), lineage.text()));
             } catch (IOException reason) {
@@ -314,10 +315,10 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     /** Called once a second. */
     void tick() {
-        intake.tick();
+        upstreamReceiver.tick();
         lineage.sample(services.clock().nanos());
         connections.closeAbandoned();
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         MovedSlots reading = moved;
         connections.closeIfSilent(now != null && now.awaitsOwners() && (reading == null || !reading.awaitsUpstream()));
         if (reading != null) {
@@ -336,7 +337,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     /** Called several times a second. */
     void measureLag() {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         if (now != null && now.offset() >= 0) {
             lag.measure(now.copy().log().end(), now.offset(), services.clock().nanos());
         }
@@ -344,11 +345,11 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     public LinkStatus status() {
         measureLag();
-        PresentCopy now = present.get();
-        String upstream = servers.present().toString();
+        CurrentCopy now = current.get();
+        String upstream = servers.current().toString();
         if (now == null) {
             return new LinkStatus(name(), upstream, Phase.CONNECTING, 0, -1, 0, 0, 0, -1, 0, Lag.UNKNOWN, firstProblem(null), 0, null,
-                    isHeld(), incomplete, Reserve.UNKNOWN);
+                    isHeld(), incomplete, BacklogEstimate.UNKNOWN);
         }
         CopySteps steps = now.steps();
         ReceivedSnapshot snapshot = now.copy().snapshot();
@@ -356,18 +357,19 @@ public final class Link implements Intake.Listener, AutoCloseable {
         return new LinkStatus(
                 name(), upstream, now.offset() < 0 ? Phase.COPYING : Phase.FOLLOWING, steps == null ? 0 : steps.keys(),
                 now.copy().keysTotal(), snapshot == null ? 0 : snapshot.received(), snapshot == null ? 0 : snapshot.expected(),
-                bytesPerSecond, now.offset(), end, intake.streams() ? lag.ms(end, now.offset(), services.clock().nanos()) : Lag.UNKNOWN,
-                firstProblem(steps), now.repetitions(), now.repetitionReason(), isHeld(), incomplete, intake.breakSeconds());
+                bytesPerSecond, now.offset(), end,
+                upstreamReceiver.streams() ? lag.ms(end, now.offset(), services.clock().nanos()) : Lag.UNKNOWN,
+                firstProblem(steps), now.repetitions(), now.repetitionReason(), isHeld(), incomplete, upstreamReceiver.breakSeconds());
     }
 
-    /** Why the link stands still. A problem with the upstream comes first. */
+    /** Why the link is stalled. A problem with the upstream comes first. */
     private @Nullable String firstProblem(@Nullable CopySteps steps) {
         if (lost) {
             return "the source no longer has " + shard.primary() + ", and may have lost its data. " + kind.adviceIfHeld();
         }
-        String ofIntake = intake.problem();
-        if (ofIntake != null) {
-            return lineage.isHeld() ? ofIntake + ". " + kind.adviceIfHeld() : ofIntake;
+        String ofReceiver = upstreamReceiver.problem();
+        if (ofReceiver != null) {
+            return lineage.isHeld() ? ofReceiver + ". " + kind.adviceIfHeld() : ofReceiver;
         }
         return Stream.of(connections.problem(), steps == null ? null : steps.problem(), problem)
                 .filter(Objects::nonNull).findFirst().orElse(null);
@@ -377,40 +379,40 @@ public final class Link implements Intake.Listener, AutoCloseable {
         return lost || lineage.isHeld();
     }
 
-    /** Tells whether the primary has the history of the copy, and learns whether the shard is lost. */
+    /** Reports whether the primary has the history of the copy, and learns whether the shard is lost. */
     void compare(LostShards shards) {
         boolean refuses = lineage.isHeld();
-        if (refuses || intake.streams()) {
+        if (refuses || upstreamReceiver.streams()) {
             shards.hasHistory(shard, !refuses);
         }
         lost = shards.includes(shard);
     }
 
-    /** As {@link Lineage#wasSeenSince}. */
+    /** See {@link Lineage#wasSeenSince}. */
     boolean sawHistorySince(long nanos) {
         return lineage.wasSeenSince(nanos);
     }
 
-    /** As {@link Lineage#release}. */
+    /** See {@link Lineage#release}. */
     boolean copyAgain() {
         return lineage.release();
     }
 
-    /** Whether the present copy has this replication ID. Offsets of different histories cannot be compared. */
+    /** Whether the current copy has this replication ID. Offsets of different histories are not comparable. */
     public boolean follows(String id) {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         return now != null && now.copy().id().equals(id);
     }
 
-    /** What the owners have confirmed; null until they have a whole snapshot. Also after the end of the link. */
+    /** What the owners have confirmed; null until they have a whole snapshot. Remains valid after the link has ended. */
     public @Nullable Applied applied() {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         return now == null || now.offset() < 0 ? null : new Applied(now.copy().id(), now.confirmed());
     }
 
     /** The end of the log that has arrived; -1 if the link has nothing that the owners could get without the upstream. */
     public long arrived() {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         return now == null || !now.copy().isContinuable() ? -1 : now.copy().log().end();
     }
 
@@ -421,7 +423,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     /** Whether the owners and their replicas have everything up to an offset of the upstream. */
     public boolean hasReached(long offset) {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         return now != null && !now.copy().isClosed() && now.offset() >= Math.max(0, offset) && hasAllSlots();
     }
 
@@ -432,7 +434,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
 
     /** Whether the owners have exactly these slots from the upstream. */
     public boolean has(SlotSet slots) {
-        PresentCopy now = present.get();
+        CurrentCopy now = current.get();
         return !target.isPart() || (now != null && now.complete().equals(slots));
     }
 
@@ -459,22 +461,22 @@ public final class Link implements Intake.Listener, AutoCloseable {
         return servers.known();
     }
 
-    /** As {@link UpstreamServers#promoted}. */
+    /** See {@link UpstreamServers#promoted}. */
     public List<Server> promotedReplicas() {
         return servers.promoted();
     }
 
-    /** The upstream says which servers and slots the shard has now. */
-    void told(UpstreamShard now) {
+    /** Adopts the servers and slots that the upstream now reports for the shard. */
+    void onTopology(UpstreamShard now) {
         if (!now.slots().equals(shard.slots())) {
-            news.raise();
+            wakeup.raise();
         }
-        // a primary that has lost its power does not close the connection, and writes may pause until the link has left it
-        boolean leaves = kind.swapsRoles() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.present());
+        // a primary that has lost power does not close the connection, and writes may be paused until the link has left it
+        boolean leaves = kind.swapsRoles() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.current());
         shard = now;
-        servers.told(now);
+        servers.onTopology(now);
         if (leaves) {
-            intake.disconnect();
+            upstreamReceiver.disconnect();
         }
     }
 
@@ -492,9 +494,9 @@ public final class Link implements Intake.Listener, AutoCloseable {
     private void end(boolean keepsFiles) {
         closed = true;
         thread.interrupt();
-        intake.close();
+        upstreamReceiver.close();
         try {
-            PresentCopy last = present.get();
+            CurrentCopy last = current.get();
             if (last != null && keepsFiles) {
                 last.copy().leave();
             } else if (last != null) {
@@ -502,7 +504,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
             }
             thread.join();
             if (!keepsFiles) {
-                folder.delete();
+                directory.delete();
             }
         } catch (IOException reason) {
             services.log().warning("The files of the link to " + name() + " cannot be deleted: " + reason.getMessage());

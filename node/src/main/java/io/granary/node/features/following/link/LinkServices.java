@@ -27,11 +27,11 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /**
- * The parts of the node that the links to followed servers use.
+ * The components of the node that the links to followed servers use.
  *
- * @param commands makes what changes keys of this node, for one thread
+ * @param commands supplies an executor that changes keys of this node, for one thread
  * @param acknowledgements those of the replicas of this node
- * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
+ * @param durable whether the log is on disk up to an offset, or need not be. If not, it will be soon
  * @param history the replication log of this node
  */
 public record LinkServices(
@@ -48,23 +48,23 @@ public record LinkServices(
         return faults.threads();
     }
 
-    /** A number that changes with each change of the role. The view does not show that a primary was a replica a moment ago. */
+    /** A number that changes with each role change. The view does not show that a primary was a replica a moment ago. */
     public int term() {
         return dispatch.get().condition().dataEra();
     }
 
-    /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
+    /** Whether this node is a primary that holds its lease. An idle lease is renewed in one round trip, so this waits briefly. */
     public boolean awaitLease() {
         BooleanSupplier replica = () -> !view.get().myself().isPrimary();
         return Deadline.inMs(clock, LEASE_MS)
                 .await(LEASE_POLL_NANOS, () -> !replica.getAsBoolean() && dispatch.get().lease().request(), replica);
     }
 
-    /** Waits until the replicas and the append-only file have all that this node has changed so far, or until the time is over. */
+    /** Waits until the replicas and the append-only file have all changes of this node so far, or until the timeout. */
     public void awaitStored(long timeoutMs) {
         long offset = history.offset();
         Deadline deadline = Deadline.inMs(clock, timeoutMs);
-        // this call starts the fsync, which then runs while the replicas answer
+        // this call starts the fsync, which then runs while the replicas reply
         boolean atOnce = durable.test(offset);
         boolean replicated = acknowledgements.awaitAll(timeoutMs);
         boolean onDisk = atOnce || deadline.await(DISK_POLL_NANOS, () -> durable.test(offset));
@@ -99,7 +99,7 @@ public record LinkServices(
     }
 
     /** A keyspace for commands over several slots. */
-    Scratch scratch() {
-        return new Scratch(new CodecSettings(configuration), allocator.get(), new SplittableRandom(clock.nanos()));
+    ScratchKeyspace scratch() {
+        return new ScratchKeyspace(new CodecSettings(configuration), allocator.get(), new SplittableRandom(clock.nanos()));
     }
 }

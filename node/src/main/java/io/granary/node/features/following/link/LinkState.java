@@ -6,10 +6,10 @@ import io.granary.slots.SlotSet;
 import java.util.List;
 
 /**
- * How far a link has come.
+ * The stored progress of a link.
  *
  * @param copyNumber the number of the copy
- * @param id the replication ID of the upstream; empty as long as the snapshot is not copied
+ * @param id the replication ID of the upstream; empty until the snapshot is copied
  * @param offset the offset of the upstream up to which everything was applied
  * @param database the database that the upstream had selected there
  * @param servers the primary and the replicas of the upstream

@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a link is at one moment.
+ * The status of a link at one moment.
  *
  * @param link the name of the link
  * @param upstream the address of the server that this node receives from
@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param keys the keys of the snapshot that were sent
  * @param keysTotal about how many keys the snapshot has; -1 if that is not known
  * @param bytes the bytes of the snapshot that have arrived
- * @param bytesTotal the length of the snapshot; 0 if the upstream has not told it
+ * @param bytesTotal the length of the snapshot; 0 if the upstream has not announced it
  * @param bytesPerSecond what arrives from the upstream
  * @param offset the offset of the upstream up to which the owners have everything; -1 while the snapshot is copied
  * @param upstreamOffset the end of the upstream's log, as far as it is known here
- * @param problem why the link stands still, or null
+ * @param problem why the link is stalled, or null
  * @param newCopies how often this node had to copy all keys again
  * @param newCopyReason why it had to do so the last time, or null
  * @param held whether the link waits for the operator to allow a new copy
@@ -31,13 +31,13 @@ public record LinkStatus(
         long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason, boolean held,
         boolean incomplete, long breakSeconds) {
 
-    /** An upstream that is silent has no other sign until {@code repl-timeout} has passed. */
+    /** A silent upstream shows no other symptom until {@code repl-timeout} has passed. */
     private static final long LAG_MS_MAX = 10_000;
 
     private static final long UNKNOWN = -1;
 
     public enum Phase {
-        /** The runner does not know yet how far an earlier one has come. */
+        /** The runner does not know the progress of the earlier one yet. */
         CONNECTING,
         /** The owners do not have the whole snapshot. */
         COPYING,

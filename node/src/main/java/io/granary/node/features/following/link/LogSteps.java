@@ -23,7 +23,7 @@ import java.util.Set;
 
 /**
  * Sends the replication log of an upstream to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it
- * is. Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
+ * is. Others are divided ({@link SlotParts}), or calculated ({@link CrossSlotCommands}).
  *
  * <pre>
  * applied       writes; SELECT; MULTI and EXEC; changes of functions, unless a standby gets them with the {@link FollowedDocument}
@@ -31,7 +31,7 @@ import java.util.Set;
  *               FLUSHDB and SWAPDB of databases that the target does not have
  * new copy      of some slots after their removal at a shard; of all slots after SWAPDB, after a script that is sent as such,
  *               and after a change in a database that the target does not have
- * stop          an unknown command; a change in a standalone server inside the upstream of a move-in. The status names the way out
+ * stop          an unknown command; a change in a standalone server inside the upstream of a migration. The status names the remedy
  * </pre>
  */
 final class LogSteps implements AutoCloseable {
@@ -54,7 +54,7 @@ final class LogSteps implements AutoCloseable {
     private final Owners owners;
     private final Progress progress;
     private final SlotParts parts = new SlotParts();
-    private final ManySlots manySlots;
+    private final CrossSlotCommands crossSlot;
     private final Clock clock;
     private final int databases;
     private final RequestDecoder decoder = new RequestDecoder(LIMITS);
@@ -82,12 +82,13 @@ final class LogSteps implements AutoCloseable {
 
     /** @param results those of the commands over several slots */
     LogSteps(
-            Place from, Target target, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress, Results results,
+            ResumePoint from, Target target, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress,
+                    CrossSlotResults results,
             LinkServices services) {
         table = services.table().get();
         clock = services.clock();
         databases = services.databases(target);
-        manySlots = new ManySlots(table, target, leftOut, owners, progress, results, services::scratch, parts);
+        crossSlot = new CrossSlotCommands(table, target, leftOut, owners, progress, results, services::scratch, parts);
         this.target = target;
         this.leftOut = leftOut;
         this.functions = functions;
@@ -98,13 +99,12 @@ final class LogSteps implements AutoCloseable {
     }
 
     /** The point after the last complete unit. */
-    Place place() {
-        return Place.inLog(base + unit, database);
+    ResumePoint point() {
+        return ResumePoint.inLog(base + unit, database);
     }
 
     /**
-     * Sends a part of what has arrived: so much that it takes little time. Then the caller learns how far the owners are. Returns false if
-     * nothing is left.
+     * Sends a small batch of what has arrived, so that the caller can check the progress of the owners. Returns false if nothing is left.
      *
      * @param limit the offset after which no unit begins
      */
@@ -133,17 +133,17 @@ final class LogSteps implements AutoCloseable {
             int from = decoded;
             decoded = decoder.consumed();
             if (result == RequestDecoder.Result.COMPLETE) {
-                take(from);
+                process(from);
                 request.trim();
             }
             unit = open ? unit : decoded;
         }
-        makeRoom();
+        compactBuffer();
         return true;
     }
 
     /** Drops the units that were sent. A unit that is longer than the buffer makes the buffer grow. */
-    private void makeRoom() throws CopyFailure {
+    private void compactBuffer() throws CopyFailure {
         if (unit > 0) {
             MemorySegment.copy(buffer, unit, buffer, 0, filled - unit);
             base += unit;
@@ -172,8 +172,8 @@ final class LogSteps implements AutoCloseable {
 
     // ---- units
 
-    /** Takes the request that was just decoded. */
-    private void take(int from) throws IOException, CopyFailure {
+    /** Processes the request that was just decoded. */
+    private void process(int from) throws IOException, CopyFailure {
         Command<NodeCall> command = table.find(request);
         SlotSet trimmed = target.isPart() ? SlotTrim.givenUp(request) : null;
         if (trimmed != null) {
@@ -220,7 +220,7 @@ final class LogSteps implements AutoCloseable {
         return request.is(0, "COMPRESSION");
     }
 
-    /** Only a standby takes the dictionaries of its upstream. Any other cluster follows its own setting. */
+    /** Only a standby adopts the dictionaries of its upstream. Any other cluster follows its own setting. */
     private void compress() throws IOException, CopyFailure {
         try {
             CompressionEntry entry = CompressionEntry.parse(request);
@@ -237,11 +237,11 @@ final class LogSteps implements AutoCloseable {
 
     /** A shard of a cluster has accepted the request, so its patterns name only keys of its slot, and an owner can repeat it. */
     private boolean exceedsSlots(Command<NodeCall> command) {
-        return !target.isPart() && target.distributes(database) && ManySlots.exceedsSlots(request, command);
+        return !target.isPart() && target.distributes(database) && CrossSlotCommands.exceedsSlots(request, command);
     }
 
     private long position() {
-        return Place.position(base + decoded);
+        return ResumePoint.position(base + decoded);
     }
 
     private void send(int toSlot, int from) throws IOException {
@@ -249,7 +249,7 @@ final class LogSteps implements AutoCloseable {
             return;
         }
         long position = position();
-        Outlet owner = owners.of(toSlot);
+        StepConnection owner = owners.of(toSlot);
         // FLUSHALL may come in any database
         owner.begin(toSlot, hasDatabase() ? database : 0, progress.copyNumber(toSlot), progress.previous(toSlot), position);
         owner.write(buffer, from, decoded - from);
@@ -306,8 +306,8 @@ final class LogSteps implements AutoCloseable {
         } else if (target.slotOf(database, request, command) >= 0 && !exceedsSlots(command)) {
             parts.add(target.slotOf(database, request, command), hasDatabase() ? database : 0, buffer, from, decoded - from);
         } else if (FLUSHES.contains(command.fullName())) {
-            // an owner takes no transaction with it
-            parts.send(Place.position(base + from), owners, progress);
+            // an owner accepts no transaction that contains it
+            parts.send(ResumePoint.position(base + from), owners, progress);
             for (int each = 0; each < Slot.COUNT; each++) {
                 if (progress.has(each) && progress.mayHaveKeys(each)) {
                     send(each, from);
@@ -315,13 +315,13 @@ final class LogSteps implements AutoCloseable {
             }
         } else if (command.is(CommandFlag.WHOLE_KEYSPACE)) {
             throw new CopyFailure("the source has run '" + command.fullName() + "', which changes all slots at once");
-        } else if (!ManyKeys.divide(request, command, database, parts)) {
+        } else if (!MultiKeySplitter.divide(request, command, database, parts)) {
             if (target.isPart()) {
                 throw new CopyFailure("a cluster has sent '" + command.fullName() + "' for keys of several slots");
             }
             // what comes before it in the transaction
-            parts.send(Place.position(base + from), owners, progress);
-            stops |= manySlots.run(new RequestsAhead.Log(buffer, filled, base), from, database, position(), clock.unixMs());
+            parts.send(ResumePoint.position(base + from), owners, progress);
+            stops |= crossSlot.run(new Lookahead.Log(buffer, filled, base), from, database, position(), clock.unixMs());
         }
     }
 
@@ -341,7 +341,7 @@ final class LogSteps implements AutoCloseable {
 
     @Override
     public void close() {
-        manySlots.close();
+        crossSlot.close();
         parts.close();
         arena.close();
     }

@@ -10,10 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Notices that slots of an upstream cluster have left a primary without their keys. The primary has then failed or vanished, and no replica
- * has taken its place: an operator has given the slots to another node, or has created the cluster anew. A link to the new owner has no
- * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. Therefore the runner keeps the former shards, until
- * the primary is back, or the operator allows the new copy. The same holds for slots that move away from a primary which has lost its data.
+ * Detects that slots of an upstream cluster have left a primary without their keys. The primary has then failed or vanished, and no replica
+ * has replaced it: an operator has assigned the slots to another node, or has recreated the cluster. A link to the new owner has no
+ * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. The runner therefore keeps the previous shards
+ * until the primary is back, or the operator allows the new copy. The same holds for slots that move away from a primary that has lost its
+ * data.
  */
 final class LostShards {
 
@@ -37,7 +38,7 @@ final class LostShards {
         this.emptied = Stream.of(emptied.split(" ")).filter(id -> !id.isEmpty()).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Takes what the upstream says now. Returns the shards to follow, which are none as long as it has said nothing. */
+    /** Processes the current topology of the upstream. Returns the shards to follow, which are none until it has reported any. */
     synchronized List<UpstreamShard> next(Members now) {
         if (now.shards().isEmpty()) {
             return List.of();
@@ -73,7 +74,7 @@ final class LostShards {
         return now.shards().stream().anyMatch(owner -> shard.isContinuedBy(owner) && slots.minus(owner.slots()).isEmpty());
     }
 
-    /** Notes what the link of a shard has found out about its primary. */
+    /** Records what the link of a shard has found out about its primary. */
     synchronized void hasHistory(UpstreamShard shard, boolean has) {
         if (has) {
             emptied.remove(shard.id());
@@ -95,7 +96,7 @@ final class LostShards {
         return lost.contains(shard.id());
     }
 
-    /** The operator allows new copies of the slots. Returns the number of lost shards. */
+    /** Allows new copies of the slots, at the operator's request. Returns the number of lost shards. */
     synchronized int release() {
         Set<String> released = lost;
         followed = followed.stream().filter(shard -> !released.contains(shard.id())).toList();

@@ -18,7 +18,7 @@ final class MovedElement {
         return NAMES.contains(command.name());
     }
 
-    /** @param reply what the upstream has answered: the element, unless the command is SMOVE */
+    /** @param reply the reply of the upstream: the element, unless the command is SMOVE */
     static void divide(Request request, Command<?> command, NativeBytes reply, NativeBytes out) {
         if (command.name().equals("SMOVE")) {
             begin("SREM", 3, request, 1, out).argument(Requests.argument(request, 3));

@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamSlots.Moment;
-import io.granary.node.features.following.link.UpstreamSlots.Question;
+import io.granary.node.features.following.link.UpstreamSlots.SlotQuery;
 import io.granary.node.features.following.link.UpstreamSlots.Value;
-import io.granary.persistence.rdb.DumpPayload;
 import io.granary.node.network.ByteConnection;
+import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the slots that move between the primaries of the upstream. The link of the former owner drops a slot. The link of the new owner
- * copies it, and goes on with the log:
+ * copies it, and continues with the log:
  *
  * <pre>
  * 1. read the slot from the upstream, together with the offset ({@link UpstreamSlots})
@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  * whether it learns of each. The copy number decides between two links that send changes of the same slot: the owner refuses the older
  * copy.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 final class MovedSlots {
 
-    /** So many slots are read at a time. */
-    private static final int SLOTS_AT_ONCE = 256;
+    /** The number of slots that are read at a time. */
+    private static final int SLOT_BATCH = 256;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long LOG_WAIT_MS = 100;
     private static final int LOG_WAITS_MAX = 100;
@@ -48,8 +48,8 @@ final class MovedSlots {
     private final Supplier<SlotSet> owned;
     private final CopyNumbers copyNumbers;
     private final Copy copy;
-    private final Folder folder;
-    private final Signal news;
+    private final Directory directory;
+    private final Signal wakeup;
     private final LinkServices services;
     private final LeftOut leftOut;
     private long failedNanos;
@@ -63,40 +63,40 @@ final class MovedSlots {
     /**
      * Follows the slots of one primary.
      *
-     * @param owned the slots that the primary owns at present
+     * @param owned the slots that the primary currently owns
      */
     MovedSlots(
-            FollowPlan plan, UpstreamServers servers, Supplier<SlotSet> owned, CopyNumbers copyNumbers, Copy copy, Folder folder,
-            Signal news, LinkServices services) {
+            FollowPlan plan, UpstreamServers servers, Supplier<SlotSet> owned, CopyNumbers copyNumbers, Copy copy, Directory directory,
+            Signal wakeup, LinkServices services) {
         this.plan = plan;
         this.servers = servers;
         this.owned = owned;
         this.copyNumbers = copyNumbers;
         this.copy = copy;
-        this.folder = folder;
-        this.news = news;
+        this.directory = directory;
+        this.wakeup = wakeup;
         this.services = services;
         leftOut = new LeftOut(plan.leaveOut());
         failedNanos = services.clock().nanos() - RETRY_NANOS;
     }
 
     /**
-     * Drops the slots that have moved away, and copies some of those that have come. Called between two units of the log. Returns whether
-     * it has copied any.
+     * Drops the slots that have moved away, and copies some of those that have arrived. Called between two units of the log. Returns
+     * whether it has copied any.
      */
     boolean update(LogSteps log, Owners owners, Progress progress) throws IOException, CopyFailure, InterruptedException {
         SlotSet wanted = owned.get();
-        SlotSet present = progress.slots();
-        if (present.equals(wanted)) {
+        SlotSet current = progress.slots();
+        if (current.equals(wanted)) {
             problem = null;
             return false;
         }
         drop(progress);
-        SlotSet missing = wanted.minus(present);
+        SlotSet missing = wanted.minus(current);
         if (missing.isEmpty() || services.clock().nanos() - failedNanos < RETRY_NANOS) {
             return false;
         }
-        problem = "copying " + missing.size() + " slots that have moved to " + servers.present();
+        problem = "copying " + missing.size() + " slots that have moved to " + servers.current();
         boolean copied = copy(missing, log, owners, progress);
         if (!copied) {
             failedNanos = services.clock().nanos();
@@ -113,16 +113,16 @@ final class MovedSlots {
             throws IOException, CopyFailure, InterruptedException {
         boolean copied = false;
         try (UpstreamSlots upstream = requireNonNull(read(this::connect))) {
-            List<Integer> some = missing.toBitSet().stream().limit(SLOTS_AT_ONCE).boxed().toList();
+            List<Integer> some = missing.toBitSet().stream().limit(SLOT_BATCH).boxed().toList();
             // before the slots are read: if one moves on while this link works through its log, the copy of its next owner has to win
             long copyNumber = copyNumbers.next();
-            for (Question question : requireNonNull(read(() -> upstream.ask(some)))) {
-                Moment moment = read(() -> upstream.answer(question));
+            for (SlotQuery query : requireNonNull(read(() -> upstream.query(some)))) {
+                Moment moment = read(() -> upstream.readReply(query));
                 if (moment == null) {
-                    wait(question, upstream.reason());
-                } else if (reach(moment, log, owners, progress) && owned.get().contains(question.slot())) {
+                    wait(query, upstream.reason());
+                } else if (reach(moment, log, owners, progress) && owned.get().contains(query.slot())) {
                     waits = 0;
-                    send(question.slot(), copyNumber, upstream, owners, progress);
+                    send(query.slot(), copyNumber, upstream, owners, progress);
                     copied = true;
                 }
             }
@@ -135,17 +135,17 @@ final class MovedSlots {
     }
 
     private UpstreamSlots connect() throws IOException {
-        ByteConnection connection = services.nodes().openBytes(servers.present().address(), plan.tls());
+        ByteConnection connection = services.nodes().openBytes(servers.current().address(), plan.tls());
         reading = connection;
         return new UpstreamSlots(connection, plan);
     }
 
     /** A step that reads from the upstream. */
-    private interface Reading<T> {
+    private interface UpstreamRead<T> {
         @Nullable T read() throws IOException;
     }
 
-    /** The upstream could not be read. The owners of the slots have nothing to do with it, so the log goes on. */
+    /** The upstream could not be read. The owners of the slots are not affected, so the log continues. */
     private static final class UpstreamFailure extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -155,7 +155,7 @@ final class MovedSlots {
         }
     }
 
-    private <T> @Nullable T read(Reading<T> step) throws CopyFailure, UpstreamFailure {
+    private <T> @Nullable T read(UpstreamRead<T> step) throws CopyFailure, UpstreamFailure {
         awaitsUpstream = true;
         try {
             return step.read();
@@ -168,13 +168,13 @@ final class MovedSlots {
         }
     }
 
-    private void wait(Question question, String reason) throws CopyFailure {
+    private void wait(SlotQuery query, String reason) throws CopyFailure {
         if (reason.isEmpty()) {
             return;
         }
-        problem = "slot " + question.slot() + " has moved, and waits: " + reason;
+        problem = "slot " + query.slot() + " has moved, and waits: " + reason;
         if (reason.equals(UpstreamSlots.BUSY) && ++waits > WAITS_MAX) {
-            throw new CopyFailure("slot " + question.slot() + " cannot be copied alone: " + reason);
+            throw new CopyFailure("slot " + query.slot() + " cannot be copied alone: " + reason);
         }
     }
 
@@ -185,18 +185,18 @@ final class MovedSlots {
     private boolean reach(Moment moment, LogSteps log, Owners owners, Progress progress)
             throws IOException, CopyFailure, InterruptedException {
         int idle = 0;
-        while (log.place().offset() < moment.offset() && !copy.isClosed() && idle < LOG_WAITS_MAX) {
+        while (log.point().offset() < moment.offset() && !copy.isClosed() && idle < LOG_WAITS_MAX) {
             boolean more = log.step(copy.log(), moment.offset());
             if (!more) {
                 owners.flush();
-                news.await(LOG_WAIT_MS);
+                wakeup.await(LOG_WAIT_MS);
             }
             idle = more ? 0 : idle + 1;
-            progress.at(log.place(), owners, !more);
+            progress.at(log.point(), owners, !more);
         }
-        boolean reached = log.place().offset() >= moment.offset() && copy.id().equals(moment.id());
+        boolean reached = log.point().offset() >= moment.offset() && copy.id().equals(moment.id());
         if (!reached) {
-            problem = "a slot that has moved waits for the log of " + servers.present();
+            problem = "a slot that has moved waits for the log of " + servers.current();
         }
         return reached;
     }
@@ -204,7 +204,7 @@ final class MovedSlots {
     /** No checkpoint is made meanwhile, so none has only a part of the slot. */
     private void send(int slot, long copyNumber, UpstreamSlots upstream, Owners owners, Progress progress)
             throws IOException, CopyFailure, UpstreamFailure {
-        try (ReceivedSlot received = new ReceivedSlot(folder)) {
+        try (ReceivedSlot received = new ReceivedSlot(directory)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());
                 if ((module == null || !leftOut.hasType(module))
@@ -213,7 +213,7 @@ final class MovedSlots {
                 }
             }
             received.flush();
-            Outlet owner = owners.of(slot);
+            StepConnection owner = owners.of(slot);
             received.sendNames(slot, owner);
             owner.clear(slot, copyNumber);
             progress.take(slot, copyNumber);
@@ -223,22 +223,25 @@ final class MovedSlots {
         }
     }
 
-    /** Another link has begun a copy with this number. The next copies of this link get higher ones. */
+    /** Records the number of another link's copy. The next copies of this link get higher ones. */
     void seen(long copyNumber) {
         copyNumbers.seen(copyNumber);
     }
 
-    /** Why a slot that has moved is not copied yet; null if none waits. From any thread. */
+    /** Why a slot that has moved is not copied yet; null if none waits. Thread-safe. */
     @Nullable String problem() {
         return problem;
     }
 
-    /** Whether the thread waits for a large value, for example. The owners get nothing meanwhile, so they are silent. From any thread. */
+    /**
+     * Whether the thread waits for the upstream, for example for a large value. The owners get nothing meanwhile, so they are silent.
+     * Thread-safe.
+     */
     boolean awaitsUpstream() {
         return awaitsUpstream;
     }
 
-    /** Ends the wait for a primary that has failed without closing its connection. From any thread. */
+    /** Ends the wait for a primary that has failed without closing its connection. Thread-safe. */
     void closeIfSilent() {
         ByteConnection open = reading;
         if (open != null && open.silentMs() > TimeUnit.SECONDS.toMillis(services.configuration().number("repl-timeout").value())) {
@@ -246,7 +249,10 @@ final class MovedSlots {
         }
     }
 
-    /** The log comes over a new connection, so the primary may have restarted or failed over. The slots are read again. From any thread. */
+    /**
+     * Called when the log arrives over a new connection. The primary may have restarted or failed over, so the slots are read again.
+     * Thread-safe.
+     */
     void reconnect() {
         ByteConnection open = reading;
         if (open != null) {

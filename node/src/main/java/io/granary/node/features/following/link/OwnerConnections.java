@@ -16,9 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open connections of a link to owners of slots. The link has no timeout for an owner, because an owner may wait for its replicas or
- * its disk. Instead, the cluster decides when an owner has failed. But the cluster does not see a connection that is dead while both nodes
- * live. So the link also connects again if all owners are silent, each time after twice as long.
+ * The open connections of a link to slot owners. The link has no timeout for an owner, because an owner may wait for its replicas or its
+ * disk. Instead, the cluster decides when an owner has failed. But the cluster does not detect a dead connection between two live nodes, so
+ * the link also reconnects if all owners are silent, with exponential backoff.
  */
 final class OwnerConnections {
 
@@ -44,7 +44,7 @@ final class OwnerConnections {
         try {
             connection = services.nodes().openBytes(owner);
         } catch (NodeConnection.Refusal refusal) {
-            throw new StepException(new StepRefusal.Later(refusal.text()));
+            throw new StepException(new StepRefusal.Retryable(refusal.text()));
         } catch (IOException failure) {
             throw new IOException("node " + owner.address() + " of this cluster: " + failure.getMessage(), failure);
         }
@@ -62,7 +62,7 @@ final class OwnerConnections {
         return connection;
     }
 
-    /** Ends the waits for owners that have failed or lost their slots. From any thread. */
+    /** Closes the connections to owners that have failed or lost their slots. Thread-safe. */
     void closeAbandoned() {
         ClusterView view = services.view().get();
         open.forEach((connection, id) -> {
@@ -75,7 +75,7 @@ final class OwnerConnections {
     }
 
     /**
-     * Ends all waits if no owner has answered for a long time. Called once a second.
+     * Closes all connections if no owner has replied for a long time. Called once per second.
      *
      * @param awaited whether the owners have changes to confirm
      */
@@ -90,7 +90,7 @@ final class OwnerConnections {
         }
     }
 
-    /** The owners have confirmed more changes. */
+    /** Called when the owners have confirmed more changes. */
     synchronized void confirmed() {
         silentSeconds = 0;
         silentSecondsMax = SILENT_SECONDS;

@@ -19,7 +19,7 @@ import java.io.IOException;
  */
 public final class OwnerMarkers {
 
-    private static final int ANSWER_MS = 5000;
+    private static final int REPLY_TIMEOUT_MS = 5000;
     private static final int STORED_MS = 1000;
 
     private final LinkServices services;
@@ -36,8 +36,8 @@ public final class OwnerMarkers {
                 markers.add(ownMarkers(isFinal));
             } else if (!view.ownedBy(owner).isEmpty() && !owner.is(NodeFlag.FAIL)) {
                 try (NodeConnection connection = services.nodes().open(owner)) {
-                    markers.add(isFinal ? connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "MARKERS", "FINAL")
-                            : connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "MARKERS"));
+                    markers.add(isFinal ? connection.order(REPLY_TIMEOUT_MS, "CLUSTER", "FOLLOW", "MARKERS", "FINAL")
+                            : connection.order(REPLY_TIMEOUT_MS, "CLUSTER", "FOLLOW", "MARKERS"));
                 } catch (IOException failure) {
                     throw new IOException("Node " + owner.address() + " of this site does not answer: " + failure.getMessage(), failure);
                 }
@@ -51,7 +51,7 @@ public final class OwnerMarkers {
         if (call.argc() != 3 && !isFinal) {
             throw Errors.SYNTAX;
         }
-        new Answers(services).defer(call, ANSWER_MS, () -> Frame.Bulk.of(ownMarkers(isFinal)));
+        new DeferredReplies(services).defer(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(ownMarkers(isFinal)));
     }
 
     private String ownMarkers(boolean isFinal) throws IOException {
@@ -63,7 +63,7 @@ public final class OwnerMarkers {
         String text = SlotMarkers.text(services.dispatch().get(), view.ownedBy(view.myself()));
         services.awaitStored(STORED_MS);
         if (!services.awaitLease()) {
-            throw new IOException("it is not surely a primary");
+            throw new IOException("it is no primary with a valid lease");
         }
         return text;
     }

@@ -24,16 +24,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends steps to the owners of their slots. For one thread. After any failure, the steps have to be sent again through a new instance. */
+/** Sends steps to the owners of their slots. Not thread-safe. After any failure, the steps must be sent again through a new instance. */
 final class Owners implements AutoCloseable {
 
     /** Opens connections to owners, which have begun a copy. */
-    interface Dialling {
+    interface Dialer {
         ByteConnection dial(NodeView owner) throws IOException;
     }
 
     /** How many steps an owner has got up to some moment. */
-    private record Share(Outlet outlet, long steps) {}
+    private record Share(StepConnection connection, long steps) {}
 
     /** All steps up to some moment. */
     static final class Mark {
@@ -42,7 +42,7 @@ final class Owners implements AutoCloseable {
 
         /** Whether the owners and their replicas have all these steps. */
         boolean isDone() {
-            return shares.stream().allMatch(share -> share.outlet().done() >= share.steps());
+            return shares.stream().allMatch(share -> share.connection().done() >= share.steps());
         }
     }
 
@@ -50,29 +50,29 @@ final class Owners implements AutoCloseable {
     private static final SlotTags TAGS = new SlotTags();
 
     private final Supplier<ClusterView> view;
-    private final Dialling dialling;
+    private final Dialer dialer;
     private final ByteBufAllocator allocator;
-    private final Signal news;
+    private final Signal wakeup;
     private final NodeThreads threads;
-    private final Map<NodeId, Outlet> outlets = new HashMap<>();
-    private final Map<NodeId, Reading> readings = new HashMap<>();
+    private final Map<NodeId, StepConnection> connections = new HashMap<>();
+    private final Map<NodeId, ReadConnection> readConnections = new HashMap<>();
 
-    /** @param news is raised when owners answer */
-    Owners(LinkServices services, Dialling dialling, Signal news) {
+    /** @param wakeup is raised when owners reply */
+    Owners(LinkServices services, Dialer dialer, Signal wakeup) {
         view = services.view();
-        this.dialling = dialling;
+        this.dialer = dialer;
         allocator = services.allocator().get();
-        this.news = news;
+        this.wakeup = wakeup;
         threads = services.threads();
     }
 
-    /** The connection to the present owner of a slot. */
-    Outlet of(int slot) throws IOException {
+    /** The connection to the current owner of a slot. */
+    StepConnection of(int slot) throws IOException {
         NodeView owner = owner(slot);
-        Outlet known = outlets.get(owner.id());
+        StepConnection known = connections.get(owner.id());
         if (known == null) {
-            known = new Outlet(dialling.dial(owner), allocator, news, threads);
-            outlets.put(owner.id(), known);
+            known = new StepConnection(dialer.dial(owner), allocator, wakeup, threads);
+            connections.put(owner.id(), known);
         }
         known.check();
         return known;
@@ -81,28 +81,28 @@ final class Owners implements AutoCloseable {
     private NodeView owner(int slot) throws StepException {
         NodeView owner = view.get().owner(slot);
         if (owner == null) {
-            throw new StepException(new StepRefusal.Later("CLUSTERDOWN slot " + slot + " has no owner"));
+            throw new StepException(new StepRefusal.Retryable("CLUSTERDOWN slot " + slot + " has no owner"));
         }
         return owner;
     }
 
-    /** A connection that reads from the present owner of a slot. */
-    Reading reading(int slot) throws IOException {
+    /** A connection that reads from the current owner of a slot. */
+    ReadConnection reading(int slot) throws IOException {
         NodeView owner = owner(slot);
-        Reading known = readings.get(owner.id());
+        ReadConnection known = readConnections.get(owner.id());
         if (known == null) {
-            known = new Reading(dialling.dial(owner));
-            readings.put(owner.id(), known);
+            known = new ReadConnection(dialer.dial(owner));
+            readConnections.put(owner.id(), known);
         }
         return known;
     }
 
     /** Waits until the owners have applied all steps. Their replicas may not have them yet. */
     void awaitApplied() throws IOException {
-        for (Outlet outlet : outlets.values()) {
-            outlet.ask();
+        for (StepConnection connection : connections.values()) {
+            connection.sendBarrier();
         }
-        await(() -> outlets.values().stream().allMatch(Outlet::hasAnswered));
+        await(() -> connections.values().stream().allMatch(StepConnection::hasReachedBarriers));
     }
 
     /** Waits until the owners and their replicas have all steps. */
@@ -115,7 +115,7 @@ final class Owners implements AutoCloseable {
         try {
             while (!done.getAsBoolean()) {
                 check();
-                news.await(POLL_MS);
+                wakeup.await(POLL_MS);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -125,49 +125,49 @@ final class Owners implements AutoCloseable {
 
     /** Makes the owner of a slot refuse all further steps unless it has the one at this position. */
     void require(int slot, long copyNumber, long position) throws IOException {
-        Outlet owner = of(slot);
+        StepConnection owner = of(slot);
         owner.begin(slot, 0, copyNumber, position, position);
-        // the owner leaves it out, because it has the position
+        // the owner skips it, because it has the position
         owner.write(RequestEncoder.encode("DEL", "{" + TAGS.of(slot) + "}"));
     }
 
     /** Sends the dictionary of some slots to each of their owners; null turns compression off. */
     void compress(SlotSet slots, byte @Nullable [] dictionary) throws IOException {
-        Map<Outlet, BitSet> shares = new LinkedHashMap<>();
+        Map<StepConnection, BitSet> shares = new LinkedHashMap<>();
         for (int slot : slots.toArray()) {
             shares.computeIfAbsent(of(slot), _ -> new BitSet()).set(slot);
         }
-        for (Map.Entry<Outlet, BitSet> share : shares.entrySet()) {
+        for (Map.Entry<StepConnection, BitSet> share : shares.entrySet()) {
             share.getKey().compress(new CompressionEntry(SlotSet.of(share.getValue()), dictionary));
         }
     }
 
     /** Sends everything that was written. */
     void flush() throws IOException {
-        for (Outlet outlet : outlets.values()) {
-            outlet.flush();
+        for (StepConnection connection : connections.values()) {
+            connection.flush();
         }
     }
 
     /** Remembers what was sent so far. */
     Mark mark() {
         Mark mark = new Mark();
-        outlets.values().forEach(outlet -> mark.shares.add(new Share(outlet, outlet.sent())));
+        connections.values().forEach(connection -> mark.shares.add(new Share(connection, connection.sent())));
         return mark;
     }
 
     /** Throws an exception if an owner has refused a step, or cannot be reached any more. */
     void check() throws StepException {
-        for (Outlet outlet : outlets.values()) {
-            outlet.check();
+        for (StepConnection connection : connections.values()) {
+            connection.check();
         }
     }
 
     @Override
     public void close() {
-        outlets.values().forEach(Outlet::close);
-        outlets.clear();
-        readings.values().forEach(Reading::close);
-        readings.clear();
+        connections.values().forEach(StepConnection::close);
+        connections.clear();
+        readConnections.values().forEach(ReadConnection::close);
+        readConnections.clear();
     }
 }

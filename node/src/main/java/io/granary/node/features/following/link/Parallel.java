@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
-/** Takes one step at several servers at the same time. */
+/** Runs one step at several servers in parallel. */
 public final class Parallel {
 
     public interface Step<T> {

@@ -13,14 +13,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a copy has come: which slots the link has, what was sent, and up to where the owners have it. For one thread.
+ * The progress of a copy: which slots the link has, what was sent, and what the owners have confirmed. Not thread-safe.
  *
- * <p>WHY EACH CHANGE IS DONE ONCE. All steps of a slot have growing positions, and each names the one before it. The owner stores the
- * position with the change, skips what it has, and refuses a step if an earlier one is missing. After any failure, the runner sends
- * everything after the last checkpoint again. Then it names exactly the steps that the owners had confirmed at this checkpoint. So an owner
- * that has lost some of them says so, and the runner goes back to an older checkpoint.
+ * <p>EXACTLY-ONCE DELIVERY. The steps of a slot have increasing positions, and each names its predecessor. The owner stores the position
+ * with the change, skips what it has, and rejects a step if an earlier one is missing. After any failure, the runner resends everything
+ * after the last checkpoint. It then names exactly the steps that the owners had confirmed at this checkpoint. An owner that has lost some
+ * of them therefore reports a gap, and the runner rewinds to an older checkpoint.
  *
- * <p>The link of a shard gets and loses slots as they move at the upstream. A slot that it gets has a copy of its own, with another number.
+ * <p>The link of a shard gains and loses slots as they move at the upstream. A slot that it gains has its own copy, with another number.
  */
 final class Progress {
 
@@ -45,20 +45,20 @@ final class Progress {
     private @Nullable SlotSet slots;
     private @Nullable Checkpoint awaited;
     private Owners.@Nullable Mark mark;
-    private @Nullable Place marked;
+    private @Nullable ResumePoint marked;
 
     /** @param confirmed gets each new checkpoint up to which the owners have everything */
     Progress(Checkpoint start, Clock clock, Consumer<Checkpoint> confirmed) {
         this.clock = clock;
         this.confirmed = confirmed;
-        fromBeginning = start.place().stage() == Place.Stage.CLEAR;
+        fromBeginning = start.point().stage() == ResumePoint.Stage.CLEAR;
         previous = start.previous().clone();
         copyNumbers = start.copyNumbers().clone();
         latestCopyNumbers = start.copyNumbers();
         checkpoints.add(start);
     }
 
-    /** Whether the link brings the changes of a slot. */
+    /** Whether the link delivers the changes of a slot. */
     boolean has(int slot) {
         return copyNumbers[slot] != 0;
     }
@@ -76,7 +76,7 @@ final class Progress {
         return slots;
     }
 
-    /** The slot was cleared for a copy of its own. */
+    /** Records that the slot was cleared for its own copy. */
     void take(int slot, long copyNumber) {
         copyNumbers[slot] = copyNumber;
         slots = null;
@@ -85,7 +85,7 @@ final class Progress {
         marked = null;
     }
 
-    /** The link no longer brings the changes of a slot. */
+    /** Stops delivering the changes of a slot. */
     void drop(int slot) {
         copyNumbers[slot] = 0;
         slots = null;
@@ -94,7 +94,7 @@ final class Progress {
         marked = null;
     }
 
-    /** The owner no longer has the copies of some slots: they have to be copied again, whatever the place to which the runner returns. */
+    /** Records that the owner has lost the copies of some slots. They must be copied again, wherever the runner rewinds to. */
     void lose(SlotSet lost) {
         lost.forEach(this::drop);
         List<Checkpoint> all = List.copyOf(checkpoints);
@@ -106,11 +106,11 @@ final class Progress {
                 otherCopyNumbers[slot] = 0;
                 otherSteps[slot] = 0;
             });
-            checkpoints.add(new Checkpoint(each.place(), otherCopyNumbers, otherSteps, each.timeNanos()));
+            checkpoints.add(new Checkpoint(each.point(), otherCopyNumbers, otherSteps, each.timeNanos()));
         }
     }
 
-    /** The last step that each owner has got: the position by slot. */
+    /** The position of the last step that each owner has received, by slot. */
     Map<Integer, Long> lastSteps(ClusterView view) {
         return LastSteps.of(copyNumbers, previous, view);
     }
@@ -125,18 +125,18 @@ final class Progress {
         return previous[slot] != 0 || !fromBeginning;
     }
 
-    /** A step was sent. */
+    /** Records that a step was sent. */
     void sent(int slot, long position) {
         previous[slot] = position;
     }
 
-    /** The latest place up to which the owners have everything. */
-    Place confirmed() {
-        return checkpoints.getLast().place();
+    /** The latest point up to which the owners have everything. */
+    ResumePoint confirmed() {
+        return checkpoints.getLast().point();
     }
 
-    /** Returns to the latest checkpoint, because the connections were lost. */
-    Place rewind() {
+    /** Rewinds to the latest checkpoint, because the connections were lost. */
+    ResumePoint rewind() {
         Checkpoint latest = checkpoints.getLast();
         previous = latest.previous().clone();
         copyNumbers = latest.copyNumbers().clone();
@@ -145,8 +145,8 @@ final class Progress {
         changed = false;
         awaited = null;
         mark = null;
-        marked = latest.place();
-        return latest.place();
+        marked = latest.point();
+        return latest.point();
     }
 
     /**
@@ -166,35 +166,35 @@ final class Progress {
     }
 
     private static boolean reaches(Checkpoint checkpoint, int slot, long position) {
-        return checkpoint.place().stage() == Place.Stage.CLEAR || checkpoint.previous()[slot] <= position;
+        return checkpoint.point().stage() == ResumePoint.Stage.CLEAR || checkpoint.previous()[slot] <= position;
     }
 
-    /** The oldest place to which the runner may have to return. */
-    Place oldest() {
-        return checkpoints.getFirst().place();
+    /** The oldest point to which the runner may have to rewind. */
+    ResumePoint oldest() {
+        return checkpoints.getFirst().point();
     }
 
     /** No step up to this position of the log is sent again. */
     long oldestPosition() {
-        Place place = oldest();
-        return place.stage() == Place.Stage.LOG ? Place.position(place.offset()) : 0;
+        ResumePoint point = oldest();
+        return point.stage() == ResumePoint.Stage.LOG ? ResumePoint.position(point.offset()) : 0;
     }
 
     /**
-     * The runner is between two steps. Makes a checkpoint if it is time for one.
+     * Called between two steps. Makes a checkpoint if one is due.
      *
-     * @param idle whether nothing more is to be sent at the moment, and everything was flushed
+     * @param idle whether there is nothing more to send at the moment, and everything was flushed
      */
-    void at(Place place, Owners owners, boolean idle) throws StepException {
+    void at(ResumePoint point, Owners owners, boolean idle) throws StepException {
         owners.check();
         confirmIfDone();
-        if (mark != null || place.equals(marked)) {
+        if (mark != null || point.equals(marked)) {
             return;
         }
         long now = clock.nanos();
         if (idle || now - checkpoints.getLast().timeNanos() > BUSY_NANOS) {
-            marked = place;
-            awaited = new Checkpoint(place, changed ? copyNumbers.clone() : latestCopyNumbers, previous.clone(), now);
+            marked = point;
+            awaited = new Checkpoint(point, changed ? copyNumbers.clone() : latestCopyNumbers, previous.clone(), now);
             latestCopyNumbers = awaited.copyNumbers();
             changed = false;
             mark = owners.mark();

@@ -26,8 +26,8 @@ final class ReceivedLog implements AutoCloseable {
     private static final int ARGUMENT_BYTES_MAX = 1024;
     private static final int LINE_END_BYTES = 2;
 
-    private final Folder folder;
-    private final Signal news;
+    private final Directory directory;
+    private final Signal wakeup;
     /** The offsets in the names of the files. Never empty. */
     private final NavigableSet<Long> starts;
     @GuardedBy("this")
@@ -40,27 +40,27 @@ final class ReceivedLog implements AutoCloseable {
     /** Once this is set, the next copy may have files with the same names. */
     private volatile boolean closed;
 
-    private ReceivedLog(Folder folder, List<Long> starts, Disk.OpenFile lastFile, long end, Signal news) {
-        this.folder = folder;
+    private ReceivedLog(Directory directory, List<Long> starts, Disk.OpenFile lastFile, long end, Signal wakeup) {
+        this.directory = directory;
         this.starts = new ConcurrentSkipListSet<>(starts);
         this.lastFile = lastFile;
         this.end = end;
         changesEnd = end;
-        this.news = news;
+        this.wakeup = wakeup;
     }
 
     /**
-     * Begins after an offset.
+     * Starts after an offset.
      *
-     * @param news is raised when more of the log has arrived
+     * @param wakeup is raised when more of the log has arrived
      */
-    ReceivedLog(Folder folder, long offset, Signal news) throws IOException {
-        this(folder, List.of(offset), folder.disk().create(file(folder, offset)), offset, news);
+    ReceivedLog(Directory directory, long offset, Signal wakeup) throws IOException {
+        this(directory, List.of(offset), directory.disk().create(file(directory, offset)), offset, wakeup);
     }
 
     /** Continues with the files of an earlier run of this node. Returns null if a part of the log is missing. */
-    static @Nullable ReceivedLog reopen(Folder folder, Signal news) throws IOException {
-        List<Long> starts = folder.names().stream().filter(name -> name.matches(PREFIX + "\\d{1,18}"))
+    static @Nullable ReceivedLog reopen(Directory directory, Signal wakeup) throws IOException {
+        List<Long> starts = directory.names().stream().filter(name -> name.matches(PREFIX + "\\d{1,18}"))
                 .map(name -> Long.valueOf(name.substring(PREFIX.length()))).sorted().toList();
         if (starts.isEmpty()) {
             return null;
@@ -70,13 +70,13 @@ final class ReceivedLog implements AutoCloseable {
             if (start != end) {
                 return null;
             }
-            end += folder.disk().size(file(folder, start));
+            end += directory.disk().size(file(directory, start));
         }
-        return new ReceivedLog(folder, starts, folder.disk().append(file(folder, starts.getLast())), end, news);
+        return new ReceivedLog(directory, starts, directory.disk().append(file(directory, starts.getLast())), end, wakeup);
     }
 
-    private static Path file(Folder folder, long start) {
-        return folder.file(PREFIX + start);
+    private static Path file(Directory directory, long start) {
+        return directory.file(PREFIX + start);
     }
 
     /** Appends what has arrived. For the thread that receives. */
@@ -87,7 +87,7 @@ final class ReceivedLog implements AutoCloseable {
         }
         if (end - starts.last() >= FILE_BYTES_MAX) {
             Disk.OpenFile full = lastFile;
-            lastFile = folder.disk().create(file(folder, end));
+            lastFile = directory.disk().create(file(directory, end));
             starts.add(end);
             full.close();
         }
@@ -100,7 +100,7 @@ final class ReceivedLog implements AutoCloseable {
             end += lastFile.write(bytes);
         }
         torn = false;
-        news.raise();
+        wakeup.raise();
     }
 
     /** The number of remaining bytes without the pings and GETACKs at their end. A request in parts counts as a change. */
@@ -133,26 +133,26 @@ final class ReceivedLog implements AutoCloseable {
 
     private void requireOpen() throws IOException {
         if (closed) {
-            throw new IOException("the log was given up");
+            throw new IOException("the log was abandoned");
         }
     }
 
-    /** The offset after which the files begin. From any thread. */
+    /** The offset after which the files begin. Thread-safe. */
     long start() {
         return starts.first();
     }
 
-    /** The offset of the upstream up to which the log has arrived. From any thread. */
+    /** The offset of the upstream up to which the log has arrived. Thread-safe. */
     long end() {
         return end;
     }
 
-    /** The offset after which nothing has arrived that changes data. From any thread. */
+    /** The offset after which nothing has arrived that changes data. Thread-safe. */
     long changesEnd() {
         return changesEnd;
     }
 
-    /** Whether the log after an offset is still here, or will arrive. From any thread. */
+    /** Whether the log after an offset is still here, or will arrive. Thread-safe. */
     boolean reaches(long offset) {
         return offset >= start() && offset <= end;
     }
@@ -167,7 +167,7 @@ final class ReceivedLog implements AutoCloseable {
         if (start == null) {
             throw new IOException("the log after offset " + offset + " was deleted");
         }
-        byte[] bytes = folder.disk().read(file(folder, start), offset - start, wanted);
+        byte[] bytes = directory.disk().read(file(directory, start), offset - start, wanted);
         requireOpen();
         into.put(bytes);
         return bytes.length;
@@ -176,7 +176,7 @@ final class ReceivedLog implements AutoCloseable {
     /** Deletes files that only contain the log up to an offset. */
     synchronized void deleteTo(long offset) throws IOException {
         while (!closed && starts.headSet(offset, true).size() > 1) {
-            folder.disk().delete(file(folder, starts.removeFirst()));
+            directory.disk().delete(file(directory, starts.removeFirst()));
         }
     }
 
@@ -192,7 +192,7 @@ final class ReceivedLog implements AutoCloseable {
         if (!closed) {
             leave();
             for (long start : starts) {
-                folder.disk().delete(file(folder, start));
+                directory.disk().delete(file(directory, start));
             }
         }
     }

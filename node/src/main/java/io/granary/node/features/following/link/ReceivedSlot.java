@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
 
 /**
  * The file with the keys of a slot that has moved at the upstream. The owner keeps its keys until all new ones are here. Each entry is the
- * number of its database, a length, and a request. For one thread.
+ * number of its database, a length, and a request. Not thread-safe.
  */
 final class ReceivedSlot implements AutoCloseable {
 
@@ -37,9 +37,9 @@ final class ReceivedSlot implements AutoCloseable {
     private final LongStream.Builder hashes = LongStream.builder();
     private long requests;
 
-    ReceivedSlot(Folder folder) throws IOException {
-        disk = folder.disk();
-        file = folder.file(NAME);
+    ReceivedSlot(Directory directory) throws IOException {
+        disk = directory.disk();
+        file = directory.file(NAME);
         channel = disk.create(file);
     }
 
@@ -77,7 +77,7 @@ final class ReceivedSlot implements AutoCloseable {
     }
 
     /** Sends the hashes of all keys to the owner of the slot. Called once, after the last key. */
-    void sendNames(int slot, Outlet owner) throws IOException {
+    void sendNames(int slot, StepConnection owner) throws IOException {
         long[] all = hashes.build().toArray();
         owner.keep(slot, all.length, function);
         owner.names(LongBuffer.wrap(all));

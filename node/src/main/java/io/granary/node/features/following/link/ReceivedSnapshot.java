@@ -74,12 +74,12 @@ final class ReceivedSnapshot implements AutoCloseable {
      *
      * @param upstream throws an exception at its end
      */
-    void receive(String announcement, ReadableByteChannel upstream, FreeDisk room) throws IOException {
+    void receive(String announcement, ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
         if (announcement.startsWith(STREAMED) && announcement.length() == STREAMED.length() + MARK_BYTES) {
-            receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), upstream, room);
+            receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), upstream, diskGuard);
         } else if (announcement.matches("\\$\\d{1,18}")) {
             expected = Long.parseLong(announcement.substring(1));
-            receiveCounted(upstream, room);
+            receiveCounted(upstream, diskGuard);
         } else {
             throw new IOException(announcement.startsWith("-") ? announcement.substring(1) : "no snapshot: " + announcement);
         }
@@ -89,21 +89,21 @@ final class ReceivedSnapshot implements AutoCloseable {
         }
     }
 
-    private void receiveCounted(ReadableByteChannel upstream, FreeDisk room) throws IOException {
+    private void receiveCounted(ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         while (received < expected) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, expected - received));
-            room.await(upstream.read(piece));
+            diskGuard.await(upstream.read(piece));
             append(piece.flip());
         }
     }
 
-    /** The upstream sends nothing after the mark before it gets an acknowledgement. So the mark is the last that arrives. */
-    private void receiveToMark(byte[] mark, ReadableByteChannel upstream, FreeDisk room) throws IOException {
+    /** The upstream sends nothing after the mark until it gets an acknowledgement, so the mark is the last thing that arrives. */
+    private void receiveToMark(byte[] mark, ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         ByteBuffer end = ByteBuffer.wrap(mark);
         while (true) {
-            room.await(upstream.read(piece));
+            diskGuard.await(upstream.read(piece));
             int before = piece.position() - MARK_BYTES;
             if (before >= 0 && piece.slice(before, MARK_BYTES).equals(end)) {
                 append(piece.flip().limit(before));
@@ -131,7 +131,7 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     /** Reads from the beginning. The caller closes the channel. */
     ReadableByteChannel reading() throws IOException {
-        return new Reading(disk.open(file));
+        return new TailingChannel(disk.open(file));
     }
 
     /** Waits for the first bytes. Returns the length for an {@link RdbReader}. */
@@ -145,12 +145,12 @@ final class ReceivedSnapshot implements AutoCloseable {
         awaitMore(Long.MAX_VALUE);
     }
 
-    private final class Reading implements ReadableByteChannel {
+    private final class TailingChannel implements ReadableByteChannel {
 
         private final ReadableByteChannel content;
         private long position;
 
-        Reading(ReadableByteChannel content) {
+        TailingChannel(ReadableByteChannel content) {
             this.content = content;
         }
 
@@ -186,7 +186,7 @@ final class ReceivedSnapshot implements AutoCloseable {
             throw new IOException("interrupted", interrupted);
         }
         if (closed) {
-            throw new IOException("the snapshot was given up");
+            throw new IOException("the snapshot was abandoned");
         }
         return received > position;
     }
@@ -198,7 +198,7 @@ final class ReceivedSnapshot implements AutoCloseable {
         return received;
     }
 
-    /** The length of the snapshot in bytes; 0 if the upstream has not told it. */
+    /** The length of the snapshot in bytes; 0 if the upstream has not announced it. */
     long expected() {
         return expected;
     }

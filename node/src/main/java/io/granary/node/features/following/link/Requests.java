@@ -12,7 +12,7 @@ final class Requests {
 
     private Requests() {}
 
-    /** Begins a request with so many words, the name included. The caller adds the other words. */
+    /** Begins a request with this many arguments, including the name. The caller adds the other arguments. */
     static RequestWriter<RuntimeException> begin(NativeBytes out, String name, int words) {
         RequestWriter<RuntimeException> writer = new RequestWriter<>(bytes -> out.append(bytes, 0, bytes.byteSize()));
         writer.begin(words, name);

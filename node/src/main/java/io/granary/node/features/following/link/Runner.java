@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets this node follow an upstream as long as the plan is in force and this node owns the home slot of the link. Any other owner of this
- * slot continues where this node has stopped. There is no thread unless the cluster has followed a server since the start of this node.
+ * Makes this node follow an upstream while the plan is in force and this node owns the home slot of the link. Any later owner of this slot
+ * resumes where this node has stopped. There is no thread unless the cluster has followed a server since this node started.
  */
 public final class Runner implements AutoCloseable {
 
@@ -30,9 +30,9 @@ public final class Runner implements AutoCloseable {
     private static final long UNWANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LinkServices services;
-    private final Folder folder;
+    private final Directory directory;
     private final Function<FollowPlan, UpstreamKind> kinds;
-    private final Signal news = new Signal();
+    private final Signal wakeup = new Signal();
     private final Thread thread;
     /** Held while links begin or end. */
     private final ReentrantLock polling = new ReentrantLock();
@@ -47,7 +47,7 @@ public final class Runner implements AutoCloseable {
     private @Nullable UpstreamKind lastKind;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
     private volatile LostShards lostShards = new LostShards(List.of(), "");
-    private final Departures departures = new Departures();
+    private final SlotDepartureCheck departures = new SlotDepartureCheck();
     private @Nullable CopyNumbers copyNumbers;
     /** What this runner has stored about the whole upstream. */
     private @Nullable UpstreamState upstreamStored;
@@ -56,33 +56,33 @@ public final class Runner implements AutoCloseable {
     private long tickedNanos;
     /** The {@linkplain LinkServices#term term} in which this node was the runner last. */
     private int term;
-    /** When this node was the runner last. */
+    /** When this node was last the runner. */
     private long wantedNanos;
     /** Whether there may be files of links. */
     private boolean filesLeft = true;
 
-    /** @param folder for files that this node can lose */
-    public Runner(LinkServices services, Disk disk, Path folder, Function<FollowPlan, UpstreamKind> kinds) {
+    /** @param directory for files that this node may lose */
+    public Runner(LinkServices services, Disk disk, Path directory, Function<FollowPlan, UpstreamKind> kinds) {
         this.services = services;
         thread = services.threads().unstarted("follow", this::run);
-        this.folder = new Folder(disk, folder);
+        this.directory = new Directory(disk, directory);
         this.kinds = kinds;
         wantedNanos = services.clock().nanos();
     }
 
-    /** The cluster has another plan now. From any thread. */
+    /** Called when the cluster has a new plan. Thread-safe. */
     public synchronized void planned(FollowPlan latest) {
         plan = latest;
-        if (thread.getState() == Thread.State.NEW && (latest.isInForce() || folder.exists()) && !closed) {
+        if (thread.getState() == Thread.State.NEW && (latest.isInForce() || directory.exists()) && !closed) {
             thread.start();
         }
-        news.raise();
+        wakeup.raise();
     }
 
     private void run() {
         while (!closed) {
             try {
-                news.await(PERIOD_MS);
+                wakeup.await(PERIOD_MS);
                 polling.lockInterruptibly();
                 try {
                     poll();
@@ -107,38 +107,38 @@ public final class Runner implements AutoCloseable {
     private void poll() throws IOException {
         FollowPlan latest = plan;
         if (latest == null || !runs(latest)) {
-            rest(latest);
+            idle(latest);
             return;
         }
         wantedNanos = services.clock().nanos();
         int now = services.term();
         if (now != term) {
             // another node may have been the runner since the last poll
-            rest(latest);
+            idle(latest);
             term = now;
         }
         filesLeft = true;
         UpstreamKind kind = kinds.apply(latest);
         lastKind = kind;
         kind.advance(latest, links.values());
-        UpstreamTopology present = topology != null && latest.equals(followed) ? topology : start(latest, kind);
-        if (present == null) {
+        UpstreamTopology current = topology != null && latest.equals(followed) ? topology : start(latest, kind);
+        if (current == null) {
             return;
         }
-        reconcile(latest, kind, present.members());
+        reconcile(latest, kind, current.members());
         if (services.clock().nanos() - tickedNanos >= TICK_NANOS) {
-            tick(latest, kind, present);
+            tick(latest, kind, current);
         } else if (upstreamStored == null || !Set.copyOf(upstreamStored.shards()).equals(Set.copyOf(lostShards.followed()))) {
             // a next runner must know each shard whose keys the cluster has
-            storeUpstream(latest, present);
+            storeUpstream(latest, current);
         }
     }
 
-    /** This node is not the runner of a plan in force. */
-    private void rest(@Nullable FollowPlan latest) throws IOException {
+    /** Called while this node is not the runner of a plan in force. */
+    private void idle(@Nullable FollowPlan latest) throws IOException {
         closeTopology();
         if (lastKind != null) {
-            lastKind.rest();
+            lastKind.idle();
         }
         reasonToWait = null;
         keepOnly(Set.of());
@@ -161,7 +161,7 @@ public final class Runner implements AutoCloseable {
             lostShards = earlier == null ? new LostShards(List.of(), "") : new LostShards(earlier.shards(), earlier.emptied());
             shardLinks = new ShardLinks(storedShards(store));
             List<Server> servers = storedServers(latest, earlier, store);
-            UpstreamTopology started = new UpstreamTopology(latest, kind.questions(latest), services, servers);
+            UpstreamTopology started = new UpstreamTopology(latest, kind.queries(latest), services, servers);
             started.learn(kind.servers());
             topology = started;
             followed = latest;
@@ -189,7 +189,7 @@ public final class Runner implements AutoCloseable {
         return shards;
     }
 
-    /** Lets each shard that is to be followed have one link. */
+    /** Ensures that each shard to follow has one link. */
     private void reconcile(FollowPlan latest, UpstreamKind kind, Members members) {
         // a new runner begins with the links of the earlier one
         boolean waits = links.isEmpty() ? !members.shards().isEmpty() && !lostShards.followed().isEmpty()
@@ -199,11 +199,11 @@ public final class Runner implements AutoCloseable {
         shards.forEach((name, shard) -> {
             Link known = links.get(name);
             if (known == null) {
-                Link begun = new Link(latest, kind, name, shardLinks.isNew(name), shard, copyNumbers(), services, folder);
+                Link begun = new Link(latest, kind, name, shardLinks.isNew(name), shard, copyNumbers(), services, directory);
                 links.put(name, begun);
                 begun.start();
             } else {
-                known.told(shard);
+                known.onTopology(shard);
             }
         });
         for (Link link : links.values()) {
@@ -213,22 +213,22 @@ public final class Runner implements AutoCloseable {
     }
 
     /** The work of each second. */
-    private void tick(FollowPlan latest, UpstreamKind kind, UpstreamTopology present) throws IOException {
+    private void tick(FollowPlan latest, UpstreamKind kind, UpstreamTopology current) throws IOException {
         tickedNanos = services.clock().nanos();
         for (Link link : links.values()) {
             link.tick();
             if (link.shard().isPart()) {
-                present.learn(link.servers());
+                current.learn(link.servers());
             } else {
-                present.only(link.servers());
+                current.only(link.servers());
             }
         }
-        storeUpstream(latest, present);
+        storeUpstream(latest, current);
         kind.tick(latest, links.values());
     }
 
-    private void storeUpstream(FollowPlan latest, UpstreamTopology present) throws IOException {
-        UpstreamState state = new UpstreamState(latest.firstCopyNumber(), present.known(), lostShards.followed(), lostShards.emptied());
+    private void storeUpstream(FollowPlan latest, UpstreamTopology current) throws IOException {
+        UpstreamState state = new UpstreamState(latest.firstCopyNumber(), current.known(), lostShards.followed(), lostShards.emptied());
         if (!state.equals(upstreamStored)) {
             try (RunnerStore store = services.store(latest)) {
                 store.write(state);
@@ -245,21 +245,21 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** Deletes what an earlier run of this node has received, when another node has surely taken its place. */
+    /** Deletes what an earlier run of this node has received, once another node has certainly replaced it. */
     private void deleteFiles(FollowPlan latest) throws IOException {
         if (filesLeft && (!latest.isInForce() || services.clock().nanos() - wantedNanos > UNWANTED_NANOS)) {
-            folder.delete();
+            directory.delete();
             filesLeft = false;
         }
     }
 
     private CopyNumbers copyNumbers() {
-        CopyNumbers present = copyNumbers;
-        if (present == null) {
-            present = new CopyNumbers(services.clock(), services.view().get().myself().id().hashCode());
-            copyNumbers = present;
+        CopyNumbers current = copyNumbers;
+        if (current == null) {
+            current = new CopyNumbers(services.clock(), services.view().get().myself().id().hashCode());
+            copyNumbers = current;
         }
-        return present;
+        return current;
     }
 
     /** Ends the links with other names than these, and those that have ended by themselves. */
@@ -282,12 +282,12 @@ public final class Runner implements AutoCloseable {
         return links.values();
     }
 
-    /** Whether the cluster has all slots of the upstream from their present owners. */
+    /** Whether the cluster has all slots of the upstream from their current owners. */
     public boolean isSettled() {
         return topology != null && links.values().stream().allMatch(Link::hasAllSlots);
     }
 
-    /** What needs the keys to stay as they are. */
+    /** A step that needs the keys to stay unchanged. */
     public interface LastStep<T> {
         T take(List<Link> ended) throws IOException;
     }
@@ -315,8 +315,8 @@ public final class Runner implements AutoCloseable {
 
     /** Why this node has no links although it is the runner, or null. */
     public @Nullable String problem() {
-        UpstreamTopology present = topology;
-        String reason = present == null ? reasonToWait : present.problem();
+        UpstreamTopology current = topology;
+        String reason = current == null ? reasonToWait : current.problem();
         return reason == null ? failure : reason;
     }
 

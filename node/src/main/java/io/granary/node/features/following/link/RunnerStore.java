@@ -18,11 +18,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a runner leaves for the next one, in a hash of the cluster. The owner of this key's slot is the runner. So after a failover or a
- * move of the slot, the next runner knows where to continue. Each method fails if this node does not own the slot. For one thread.
+ * The persistent state of a runner, in a hash of the cluster. The owner of this key's slot is the runner, so after a failover or a
+ * migration of the slot, the next runner knows where to resume. Each method fails if this node does not own the slot. Not thread-safe.
  *
- * <p>Each of the six records is stored as a {@link Row}: the same eight fields, after a name of its own. Earlier releases read these
- * fields, so the place of a value must not change. A method that reads returns null if nothing is stored.
+ * <p>Each of the six records is stored as a {@link Row}: the same eight fields, prefixed with the record's name. Earlier releases read
+ * these fields, so a value must not move to another field. A method that reads returns null if nothing is stored.
  */
 public final class RunnerStore implements AutoCloseable {
 
@@ -64,11 +64,11 @@ public final class RunnerStore implements AutoCloseable {
 
         /** Its slots belong to several logs, so it has no offset. */
         public Checkpoint checkpoint() {
-            return new Checkpoint(Place.inLog(0, 0), SlotCopies.parse(slots), LastSteps.parse(last), 0);
+            return new Checkpoint(ResumePoint.inLog(0, 0), SlotCopies.parse(slots), LastSteps.parse(last), 0);
         }
     }
 
-    /** The planned switch that has begun an epoch, with the text of its switch point. */
+    /** The switchover that has started an epoch, with the text of its switch point. */
     public record SwitchRecord(long epoch, String point) {}
 
     /** The values of {@link #FIELDS}. */
@@ -159,10 +159,10 @@ public final class RunnerStore implements AutoCloseable {
         run("DEL", List.of());
     }
 
-    /** Writes the state of a copy if it has changed, but not more often than once a second. A store does this for one link only. */
-    void update(String link, long copyNumber, long nowNanos, Supplier<LinkState> present) throws IOException {
+    /** Writes the state of a copy if it has changed, at most once per second. A store does this for one link only. */
+    void update(String link, long copyNumber, long nowNanos, Supplier<LinkState> current) throws IOException {
         if (updated == null || updated.copyNumber() != copyNumber || nowNanos - updatedNanos > UPDATE_NANOS) {
-            LinkState state = present.get();
+            LinkState state = current.get();
             if (!state.equals(updated)) {
                 write(link, state);
                 updated = state;

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the link of each shard of the upstream. A link stays with its shard when slots move, and when a replica becomes the primary. For
- * one thread.
+ * Assigns a link to each shard of the upstream. A link stays with its shard when slots move, and when a replica becomes the primary. Not
+ * thread-safe.
  */
 public final class ShardLinks {
 

@@ -8,14 +8,14 @@ public final class Signal {
 
     private final Semaphore events = new Semaphore(0);
 
-    /** Reports an event. From any thread. */
+    /** Reports an event. Thread-safe. */
     public void raise() {
         if (events.availablePermits() == 0) {
             events.release();
         }
     }
 
-    /** Waits for the next event, or until the time is over. */
+    /** Waits for the next event, or until the timeout. */
     public void await(long timeoutMs) throws InterruptedException {
         events.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
         events.drainPermits();

@@ -59,7 +59,7 @@ final class SlotParts implements AutoCloseable {
                 continue;
             }
             Part part = entry.getValue();
-            Outlet owner = owners.of(slot);
+            StepConnection owner = owners.of(slot);
             owner.begin(slot, part.firstDatabase, progress.copyNumber(slot), progress.previous(slot), position);
             boolean several = part.count > 1;
             if (several) {

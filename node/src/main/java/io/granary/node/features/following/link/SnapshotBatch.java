@@ -16,12 +16,12 @@ final class SnapshotBatch implements AutoCloseable {
     private final NativeBytes requests = new NativeBytes();
     /** The slot of each request in the upper half, its number in the lower half. */
     private long[] slots = new long[1024];
-    /** Where each request begins. After them stands the end of the last one. */
+    /** Where each request begins, followed by the end of the last one. */
     private long[] starts = new long[1024];
     private int count;
     private final boolean shrinks;
 
-    /** @param shrinks whether the steps come before their turn, only to make room. Then the position of a slot stays */
+    /** @param shrinks whether the steps are sent early, only to free memory. The position of a slot is then unchanged */
     SnapshotBatch(boolean shrinks) {
         this.shrinks = shrinks;
     }
@@ -72,7 +72,7 @@ final class SnapshotBatch implements AutoCloseable {
         if (!progress.has(slot)) {
             return;
         }
-        Outlet owner = owners.of(slot);
+        StepConnection owner = owners.of(slot);
         if (shrinks) {
             owner.beginToShrink(slot, database, progress.copyNumber(slot), position);
         } else {

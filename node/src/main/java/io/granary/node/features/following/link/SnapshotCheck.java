@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a snapshot while it arrives, and notes the names of its keys. No slot changes before it is sure that the snapshot is complete, and
- * that the owners can take it.
+ * Reads a snapshot while it arrives, and records the names of its keys. No slot changes until it is certain that the snapshot is complete,
+ * and that the owners can load it.
  */
 final class SnapshotCheck implements RdbVisitor {
 
@@ -43,7 +43,7 @@ final class SnapshotCheck implements RdbVisitor {
     }
 
     /**
-     * Returns true when the whole snapshot is there, and false if the copy was given up before.
+     * Returns true when the whole snapshot has arrived, and false if the copy was abandoned before.
      *
      * @throws CopyFailure if the snapshot cannot be used. A later one may be usable, when the operator has deleted some keys
      */

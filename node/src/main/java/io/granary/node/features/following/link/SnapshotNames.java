@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hashes of the keys of a snapshot, by slot, from which each owner makes its {@code KeptNames}. A snapshot has its keys in any order,
- * and the heap must not grow with it. So each slot has one block in memory, and its full blocks form a chain in a file. For one thread.
+ * and the heap must not grow with it. So each slot has one block in memory, and its full blocks form a chain in a file. Not thread-safe.
  *
  * <pre>
  * block     the position of the slot's previous block in the file, or -1; up to 31 hashes
@@ -38,9 +38,9 @@ final class SnapshotNames implements AutoCloseable {
     private long fileBytes;
     private boolean closed;
 
-    SnapshotNames(Folder folder) {
-        disk = folder.disk();
-        file = folder.file(NAME);
+    SnapshotNames(Directory directory) {
+        disk = directory.disk();
+        file = directory.file(NAME);
     }
 
     void add(int slot, int database, NativeBytes key) throws IOException {
@@ -66,7 +66,7 @@ final class SnapshotNames implements AutoCloseable {
     }
 
     /** Sends the hashes of a slot to its owner. */
-    void send(int slot, Outlet owner) throws IOException {
+    void send(int slot, StepConnection owner) throws IOException {
         owner.keep(slot, counts[slot], function);
         ByteBuffer last = lastBlocks[slot];
         LongBuffer block = last == null ? null : last.duplicate().flip().asLongBuffer();

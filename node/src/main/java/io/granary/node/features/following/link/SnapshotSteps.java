@@ -60,7 +60,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
      * @param beforeBatch may take slots away from the link
      */
     SnapshotSteps(
-            Place from, boolean shrinks, boolean compresses, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions,
+            ResumePoint from, boolean shrinks, boolean compresses, Target target, SlotSet slots, LeftOut leftOut,
+                    ClusterFunctions functions,
             Owners owners, Progress progress, Runnable beforeBatch, BooleanSupplier closed) {
         this.shrinks = shrinks;
         this.compresses = compresses;
@@ -78,11 +79,11 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     }
 
     /**
-     * Sends the snapshot. Returns the place after it.
+     * Sends the snapshot. Returns the point after it.
      *
-     * @throws CopyFailure if the file has been damaged since its {@link SnapshotCheck}
+     * @throws CopyFailure if the file has been corrupted since its {@link SnapshotCheck}
      */
-    Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
+    ResumePoint run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
         try (ReadableByteChannel file = snapshot.reading();
                 RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
             reader.streamsInParts().read(this);
@@ -97,7 +98,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             // the snapshot replaces the part of the log that has turned compression off
             owners.compress(slots.filter(progress::has), null);
         }
-        return Place.inLog(offset, 0);
+        return ResumePoint.inLog(offset, 0);
     }
 
     @Override
@@ -152,7 +153,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     private void requireOpen() throws IOException {
         if (closed.getAsBoolean()) {
-            throw new IOException("the copy was given up");
+            throw new IOException("the copy was abandoned");
         }
     }
 
@@ -185,7 +186,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private static MemorySegment payload(RdbValue value, Arena arena) throws IOException {
         value.gather();
         NativeBytes content = value.bytes();
-        // the form does not tell everything, for example not whether a member of a sorted set expires
+        // the form does not show everything, for example not whether a member of a sorted set expires
         Encoding encoding = Encoding.ofKind(DataTypes.KINDS.kindOf(
                 value.type(), value.form(), content.segment(), 0, content.length(), CollectionLimits.NONE));
         return DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, arena);
@@ -205,7 +206,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             beforeBatch.run();
             batch.send(database, batches, owners, progress);
             if (!shrinks) {
-                progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
+                progress.at(new ResumePoint(ResumePoint.Stage.SNAPSHOT, batches, 0, offset), owners, false);
             }
         } else {
             batch.forget();
@@ -219,7 +220,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         }
     }
 
-    /** The keys that were read. From any thread. */
+    /** The number of keys that were read. Thread-safe. */
     long keys() {
         return keys;
     }

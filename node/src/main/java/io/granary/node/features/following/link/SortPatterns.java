@@ -1,6 +1,6 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.features.following.link.RequestsAhead.Key;
+import io.granary.node.features.following.link.Lookahead.Key;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import java.io.ByteArrayOutputStream;

@@ -11,7 +11,7 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 
 /**
- * Where the keys of the upstream go: into the slots of the cluster, or into the only slot of a standalone server. For one thread.
+ * Where the keys of the upstream go: into the slots of the cluster, or into the only slot of a standalone server. Not thread-safe.
  *
  * @param standaloneServer -1 for the slots of the cluster
  * @param isPart whether the upstream is one shard of a cluster

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What differs between the old servers of a move-in and the active site of a pair. */
+/** What differs between the old servers of a migration and the active site of a pair. */
 public interface UpstreamKind {
 
-    /** How the servers of an upstream are asked. From any thread that may wait. */
-    interface Questions extends AutoCloseable {
+    /** The queries to the servers of an upstream. For any thread that may block. */
+    interface Queries extends AutoCloseable {
 
         /** The shards that a server knows; null if it has no cluster mode. Fails if the server must not be followed. */
         @Nullable Members members(Server server) throws IOException;
@@ -28,12 +28,12 @@ public interface UpstreamKind {
         default void close() {}
     }
 
-    Questions questions(FollowPlan plan);
+    Queries queries(FollowPlan plan);
 
-    /** Whether the links ask for a compressed log, and for a reserve that bridges a cut of the line. */
+    /** Whether the links request a compressed log, and a backlog that bridges a network outage. */
     boolean isDistant();
 
-    /** Whether the cluster and the upstream can swap their roles in a planned switch. */
+    /** Whether the cluster and the upstream can swap their roles in a switchover. */
     boolean swapsRoles();
 
     /** What the operator reads after the reason why a link is held. */
@@ -57,6 +57,6 @@ public interface UpstreamKind {
     /** Called once a second. */
     default void tick(FollowPlan plan, Collection<Link> links) {}
 
-    /** This node is not the runner, or the plan is not in force. */
-    default void rest() {}
+    /** Called while this node is not the runner, or the plan is not in force. */
+    default void idle() {}
 }

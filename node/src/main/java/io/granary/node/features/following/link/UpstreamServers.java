@@ -23,13 +23,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The primary that is followed, and its replicas. If the primary fails, one of them takes its place, and continues its replication log. The
- * runner knows them from INFO.
+ * The followed primary and its replicas, which the runner knows from INFO. If the primary fails, one of the replicas replaces it, and
+ * continues its replication log.
  */
 public final class UpstreamServers implements AutoCloseable {
 
     private static final int KNOWN_MAX = 32;
-    private static final int ANSWER_MS = 2000;
+    private static final int REPLY_TIMEOUT_MS = 2000;
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
     /**
      * How long a server is remembered that is no replica any more. It may be the next primary: an operator promotes it, and then ends the
@@ -79,7 +79,8 @@ public final class UpstreamServers implements AutoCloseable {
     public record Primary(Server server, Map<String, String> facts) {
 
         /**
-         * Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut.
+         * Only a site of a pair has this field. It lists more IDs than master_replid2, because a shard may fail over twice during a
+         * partition.
          */
         public static final String FORMER_IDS = "site_former_replids";
 
@@ -130,23 +131,23 @@ public final class UpstreamServers implements AutoCloseable {
 
     private final FollowPlan plan;
     private final LinkServices services;
-    private final UpstreamKind.Questions questions;
+    private final UpstreamKind.Queries queries;
     /** The server that the upstream, or the operator, has named as the primary. It need not know the replication ID of the copy. */
     private volatile Server named;
-    /** The present primary first. */
+    /** The current primary first. */
     private volatile List<Server> known;
     private volatile boolean shuttingDown;
     /** When each server was last named by the primary. */
     @GuardedBy("this")
     private final Map<Server, Long> seenNanos = new LinkedHashMap<>();
 
-    /** The forgotten servers that were primaries with the history of the present one at that time. */
+    /** The forgotten servers that were primaries with the history of the current one at that time. */
     private final Set<Server> promoted = new CopyOnWriteArraySet<>();
 
-    UpstreamServers(FollowPlan plan, UpstreamKind.Questions questions, UpstreamShard shard, LinkServices services) {
+    UpstreamServers(FollowPlan plan, UpstreamKind.Queries queries, UpstreamShard shard, LinkServices services) {
         this.plan = plan;
         this.services = services;
-        this.questions = questions;
+        this.queries = queries;
         named = shard.servers().getFirst();
         known = List.copyOf(shard.servers());
     }
@@ -156,8 +157,8 @@ public final class UpstreamServers implements AutoCloseable {
         known = Stream.concat(earlier.stream(), known.stream()).distinct().toList();
     }
 
-    /** The upstream says which servers the shard has now. */
-    synchronized void told(UpstreamShard shard) {
+    /** Adopts the servers that the upstream now reports for the shard. */
+    synchronized void onTopology(UpstreamShard shard) {
         Server primary = shard.servers().getFirst();
         if (!primary.equals(named)) {
             named = primary;
@@ -168,7 +169,7 @@ public final class UpstreamServers implements AutoCloseable {
     }
 
     /** The last known primary. */
-    Server present() {
+    Server current() {
         return known.getFirst();
     }
 
@@ -176,29 +177,29 @@ public final class UpstreamServers implements AutoCloseable {
         return known;
     }
 
-    /** The replicas that were promoted some time ago, while the present primary went on. */
+    /** The replicas that were promoted some time ago, while the current primary kept running. */
     List<Server> promoted() {
         return List.copyOf(promoted);
     }
 
     /**
-     * Finds the present primary.
+     * Finds the current primary.
      *
-     * @param id the replication ID of the copy, which the primary has to know; null for a new copy
-     * @param accepted the primaries to prefer. The named one may have restarted without its data, after a replica has taken its place
+     * @param id the replication ID of the copy, which the primary must know; null for a new copy
+     * @param accepted the primaries to prefer. The named one may have restarted without its data, after a replica has replaced it
      */
     Primary find(@Nullable String id, Predicate<Primary> accepted) throws IOException {
         Primary other = null;
         List<String> reasons = new ArrayList<>();
-        Set<Server> asked = new LinkedHashSet<>();
+        Set<Server> queried = new LinkedHashSet<>();
         List<Server> open = new ArrayList<>(known);
-        while (!open.isEmpty() && asked.size() < KNOWN_MAX) {
+        while (!open.isEmpty() && queried.size() < KNOWN_MAX) {
             Server server = open.removeFirst();
-            if (!asked.add(server)) {
+            if (!queried.add(server)) {
                 continue;
             }
             try {
-                Map<String, String> facts = questions.identify(server);
+                Map<String, String> facts = queries.identify(server);
                 if (isLoading(facts)) {
                     reasons.add(server + " loads its data");
                     continue;
@@ -228,12 +229,12 @@ public final class UpstreamServers implements AutoCloseable {
         throw new IOException("no primary of the source was found (" + String.join("; ", reasons) + ")");
     }
 
-    /** Asks the present primary for its replicas and the end of its log. Returns null if it does not answer as a primary. */
+    /** Polls the current primary for its replicas and the end of its log. Returns null if it does not reply as a primary. */
     @Nullable Primary poll() {
-        Server server = present();
+        Server server = current();
         shuttingDown = false;
         try {
-            Map<String, String> facts = questions.poll(server);
+            Map<String, String> facts = queries.poll(server);
             if (isPrimary(facts)) {
                 shuttingDown = facts.containsKey("shutdown_in_milliseconds");
                 return remember(new Primary(server, facts));
@@ -253,24 +254,24 @@ public final class UpstreamServers implements AutoCloseable {
         return "1".equals(facts.get("loading"));
     }
 
-    /** Whether the last poll has found that the primary waits for its replicas before it ends. */
+    /** Whether the last poll has found that the primary waits for its replicas before it shuts down. */
     boolean isShuttingDown() {
         return shuttingDown;
     }
 
-    /** How many keys the present primary has in all databases, or -1 if it does not answer. */
+    /** The number of keys of the current primary in all databases, or -1 if it does not reply. */
     long keys() {
         try {
-            return ask(present(), "keyspace").values().stream().map(KEYS::matcher).filter(Matcher::find)
+            return fetchInfo(current(), "keyspace").values().stream().map(KEYS::matcher).filter(Matcher::find)
                     .mapToLong(found -> Long.parseLong(found.group(1))).sum();
         } catch (IOException _) {
             return -1;
         }
     }
 
-    private Map<String, String> ask(Server server, String section) throws IOException {
+    private Map<String, String> fetchInfo(Server server, String section) throws IOException {
         try (NodeConnection connection = open(server, plan, services)) {
-            return facts(connection.order(ANSWER_MS, "INFO", section));
+            return parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", section));
         }
     }
 
@@ -279,7 +280,7 @@ public final class UpstreamServers implements AutoCloseable {
     }
 
     /** The lines {@code name:value} of INFO. */
-    public static Map<String, String> facts(String info) {
+    public static Map<String, String> parseInfo(String info) {
         return info.lines().filter(line -> line.indexOf(':') > 0)
                 .collect(Collectors.toMap(line -> line.substring(0, line.indexOf(':')), line -> line.substring(line.indexOf(':') + 1),
                         (first, _) -> first));
@@ -323,7 +324,7 @@ public final class UpstreamServers implements AutoCloseable {
     /** Whether a server answers as a primary that was a replica of the one with a replication ID. */
     public static boolean isPromoted(Server server, String history, FollowPlan plan, LinkServices services) {
         try (NodeConnection connection = open(server, plan, services)) {
-            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "replication"));
+            Map<String, String> facts = parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", "replication"));
             return "master".equals(facts.get("role")) && new Primary(server, facts).succeeds(history);
         } catch (IOException _) {
             return false;
@@ -342,6 +343,6 @@ public final class UpstreamServers implements AutoCloseable {
 
     @Override
     public void close() {
-        questions.close();
+        queries.close();
     }
 }

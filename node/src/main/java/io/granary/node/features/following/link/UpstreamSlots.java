@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads whole slots from a primary of the upstream, with ordinary commands. One transaction reads the values of all keys of a slot and the
- * end of the replication log. So the values are exactly those at this offset. They come last in the reply, and this class holds one of them
- * at a time, outside of the heap. For one thread.
+ * end of the replication log, so the values are exactly those at this offset. They come last in the reply, and this class holds one of them
+ * at a time, off-heap. Not thread-safe.
  */
 final class UpstreamSlots implements AutoCloseable {
 
@@ -41,8 +41,8 @@ final class UpstreamSlots implements AutoCloseable {
     private static final int DEPTH_MAX = 4;
     /** A slot with more keys is too large for one transaction. */
     private static final int KEYS_MAX = 100_000;
-    /** So many keys are asked for before the first answer is read. */
-    private static final int KEYS_AT_ONCE = 2000;
+    /** The number of keys that are requested before the first reply is read. */
+    private static final int PIPELINED_KEYS = 2000;
     private static final int VERSION_WITH_EXPIRY_TIMES = 700;
     /** The reason if the slot has other keys than a moment ago. */
     static final String BUSY = "clients add and delete keys";
@@ -56,14 +56,14 @@ final class UpstreamSlots implements AutoCloseable {
             DEPTH_MAX);
     private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
     private final NativeBytes payload;
-    /** The keys of the last answer whose values have not been read. */
+    /** The keys of the last reply whose values have not been read. */
     private final Deque<Name> unread = new ArrayDeque<>();
     private final byte[] lifetime;
     private final boolean hasExpiryTimes;
-    /** Whether the upstream surely knows BLESS and LIMIT. */
+    /** Whether the upstream is known to support BLESS and LIMIT. */
     private final boolean hasNotes;
     private final List<Integer> databases;
-    /** The time of the upstream in the last answer. */
+    /** The time of the upstream in the last reply. */
     private long nowMs;
     private String reason = "";
 
@@ -108,13 +108,13 @@ final class UpstreamSlots implements AutoCloseable {
         }
     }
 
-    /** A question for all keys of a slot. */
-    static final class Question {
+    /** A query for all keys of a slot. */
+    static final class SlotQuery {
 
         private final int slot;
         private final List<Names> names;
 
-        private Question(int slot, List<Names> names) {
+        private SlotQuery(int slot, List<Names> names) {
             this.slot = slot;
             this.names = names;
         }
@@ -146,7 +146,7 @@ final class UpstreamSlots implements AutoCloseable {
                 next();
             }
             connection.send(RequestEncoder.encode("INFO", "server"));
-            hasExpiryTimes = UpstreamServers.version(UpstreamServers.facts(next().text()).get("redis_version"))
+            hasExpiryTimes = UpstreamServers.version(UpstreamServers.parseInfo(next().text()).get("redis_version"))
                     >= VERSION_WITH_EXPIRY_TIMES;
             lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
             connection.send(RequestEncoder.encode("INFO", "keyspace"));
@@ -168,7 +168,7 @@ final class UpstreamSlots implements AutoCloseable {
     /** The databases with keys, and the first one. */
     private static List<Integer> databases(Frame keyspace) {
         List<Integer> databases = new ArrayList<>(List.of(0));
-        UpstreamServers.facts(keyspace.text()).keySet().stream().filter(name -> name.matches("db[1-9]\\d{0,6}"))
+        UpstreamServers.parseInfo(keyspace.text()).keySet().stream().filter(name -> name.matches("db[1-9]\\d{0,6}"))
                 .forEach(name -> databases.add(Integer.parseInt(name.substring(2))));
         return databases;
     }
@@ -204,10 +204,10 @@ final class UpstreamSlots implements AutoCloseable {
     }
 
     /**
-     * Asks for all keys of some slots. If they have many keys, this asks only for the first of these slots. The answers come in the order
-     * of the questions: see {@link #answer}.
+     * Queries all keys of some slots. If they have many keys, this queries only the first of these slots. The replies arrive in the order
+     * of the queries: see {@link #readReply}.
      */
-    List<Question> ask(List<Integer> slots) throws IOException {
+    List<SlotQuery> query(List<Integer> slots) throws IOException {
         ByteArrayOutputStream names = new ByteArrayOutputStream();
         for (int slot : slots) {
             for (int database : databases) {
@@ -216,7 +216,7 @@ final class UpstreamSlots implements AutoCloseable {
             }
         }
         connection.send(names.toByteArray());
-        List<Question> questions = new ArrayList<>();
+        List<SlotQuery> queries = new ArrayList<>();
         int keys = 0;
         for (int slot : slots) {
             List<Names> found = new ArrayList<>();
@@ -224,22 +224,22 @@ final class UpstreamSlots implements AutoCloseable {
                 requireSelected();
                 found.add(new Names(database, require(next()).items().stream().map(UpstreamSlots::bytes).toList()));
             }
-            Question question = new Question(slot, found);
-            if (question.keys() > KEYS_MAX) {
+            SlotQuery query = new SlotQuery(slot, found);
+            if (query.keys() > KEYS_MAX) {
                 throw new TooLarge("slot " + slot + " has more than " + KEYS_MAX + " keys");
             }
             if (found.getFirst().keys().stream().anyMatch(key -> Slot.of(key) != slot)) {
                 throw withStandaloneServer(slot);
             }
-            keys += question.keys();
-            if (questions.isEmpty() || keys <= KEYS_AT_ONCE) {
-                questions.add(question);
+            keys += query.keys();
+            if (queries.isEmpty() || keys <= PIPELINED_KEYS) {
+                queries.add(query);
             }
         }
-        for (Question question : questions) {
-            connection.send(values(question));
+        for (SlotQuery query : queries) {
+            connection.send(values(query));
         }
-        return questions;
+        return queries;
     }
 
     /** GETKEYSINSLOT names the keys of a standalone server, but no request of this connection reaches them. */
@@ -249,7 +249,7 @@ final class UpstreamSlots implements AutoCloseable {
 
     /** Whether INFO shows keys of the standalone server in a slot. */
     private static boolean hasStandaloneKeys(int slot, Frame info) {
-        Map<String, String> facts = UpstreamServers.facts(info.text());
+        Map<String, String> facts = UpstreamServers.parseInfo(info.text());
         return IntStream.range(0, StandaloneDatabases.SERVERS).filter(server -> StandaloneDatabases.slotOfServer(server) == slot)
                 .mapToObj(server -> server == 0 ? "keys=" + facts.get("standalone_keys") : facts.get("standalone" + (server + 1)))
                 .anyMatch(parts -> parts != null && parts.matches(".*keys=[1-9].*"));
@@ -279,20 +279,20 @@ final class UpstreamSlots implements AutoCloseable {
         return answer;
     }
 
-    private byte[] values(Question question) {
+    private byte[] values(SlotQuery query) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(RequestEncoder.encode("MULTI"));
         // fails if the server does not own the slot, or if the slot is moving
-        out.writeBytes(RequestEncoder.encode("EXISTS", "{" + TAGS.of(question.slot) + "}"));
-        for (Names names : question.names) {
+        out.writeBytes(RequestEncoder.encode("EXISTS", "{" + TAGS.of(query.slot) + "}"));
+        for (Names names : query.names) {
             select(names.database(), out);
-            out.writeBytes(namesOf(question.slot));
+            out.writeBytes(namesOf(query.slot));
         }
-        for (String request : question.sections()) {
+        for (String request : query.sections()) {
             out.writeBytes(RequestEncoder.encode("INFO", request));
         }
         out.writeBytes(RequestEncoder.encode("TIME"));
-        for (Names names : question.names) {
+        for (Names names : query.names) {
             for (byte[] key : names.keys()) {
                 select(names.database(), out);
                 out.writeBytes(RequestEncoder.encode(lifetime, key));
@@ -308,16 +308,16 @@ final class UpstreamSlots implements AutoCloseable {
     }
 
     /**
-     * Reads the answer to a question up to its {@linkplain #nextValue values}. Returns null if the slot has moved or is moving, or if it
-     * has other keys than a moment ago.
+     * Reads the reply to a query up to its {@linkplain #nextValue values}. Returns null if the slot has moved or is moving, or if its keys
+     * have changed since the query.
      */
-    @Nullable Moment answer(Question question) throws IOException {
+    @Nullable Moment readReply(SlotQuery query) throws IOException {
         while (!unread.isEmpty()) {
             nextValue();
         }
         int selects = databases.size() > 1 ? 1 : 0;
-        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1)
-                + question.keys() * (selects + (hasNotes ? 4 : 2));
+        int queued = 3 + query.sections().size() + query.names.size() * (selects + 1)
+                + query.keys() * (selects + (hasNotes ? 4 : 2));
         for (int i = 0; i < queued; i++) {
             Frame reply = next();
             if (reply.isError()) {
@@ -329,18 +329,18 @@ final class UpstreamSlots implements AutoCloseable {
         }
         require(next());
         boolean same = true;
-        for (Names names : question.names) {
+        for (Names names : query.names) {
             requireSelected();
             same &= names.equal(require(next()));
             names.keys().forEach(key -> unread.add(new Name(names.database(), key)));
         }
         List<Integer> withKeys = databases(require(next()));
-        Map<String, String> replication = UpstreamServers.facts(require(next()).text());
+        Map<String, String> replication = UpstreamServers.parseInfo(require(next()).text());
         if (!withKeys.equals(databases) || !"master".equals(replication.get("role"))) {
             throw new IOException("the source has changed");
         }
-        if (StandaloneDatabases.isSlotOfServer(question.slot) && hasStandaloneKeys(question.slot, require(next()))) {
-            throw withStandaloneServer(question.slot);
+        if (StandaloneDatabases.isSlotOfServer(query.slot) && hasStandaloneKeys(query.slot, require(next()))) {
+            throw withStandaloneServer(query.slot);
         }
         List<Frame> time = require(next()).items();
         nowMs = Long.parseLong(time.get(0).text()) * 1000 + Long.parseLong(time.get(1).text()) / 1000;
@@ -352,7 +352,7 @@ final class UpstreamSlots implements AutoCloseable {
                 String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))));
     }
 
-    /** The next value of the last answer, database by database. Returns null after the last one. */
+    /** The next value of the last reply, database by database. Returns null after the last one. */
     @Nullable Value nextValue() throws IOException {
         for (Name name = unread.poll(); name != null; name = unread.poll()) {
             requireSelected();
@@ -382,7 +382,7 @@ final class UpstreamSlots implements AutoCloseable {
         return next() instanceof Frame.Array array ? array.items() : List.of();
     }
 
-    /** Why a slot could not be read at last. */
+    /** Why the last slot could not be read. */
     String reason() {
         return reason;
     }

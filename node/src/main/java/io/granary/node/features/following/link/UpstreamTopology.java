@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Which primaries the upstream has, and which slots each of them owns. The upstream is asked once a second. */
+/** The primaries of the upstream and their slots. The upstream is polled once per second. */
 public final class UpstreamTopology implements AutoCloseable {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -25,14 +25,14 @@ public final class UpstreamTopology implements AutoCloseable {
 
     private final FollowPlan plan;
     private final LinkServices services;
-    private final UpstreamKind.Questions questions;
+    private final UpstreamKind.Queries queries;
     private final Set<Server> known = new LinkedHashSet<>();
-    private long askedNanos;
-    private boolean asking;
+    private long polledNanos;
+    private boolean polling;
     private Members latest = new Members(List.of(), Set.of(), Set.of());
     private @Nullable String problem;
-    /** Is asked first. Each server that has gone since the plan began would otherwise delay each answer by a timeout. */
-    private @Nullable Server answered;
+    /** The server that is polled first. Otherwise each server that has gone since the plan began would delay each poll by a timeout. */
+    private @Nullable Server lastResponder;
 
     /**
      * What the upstream says about itself at one moment.
@@ -43,15 +43,15 @@ public final class UpstreamTopology implements AutoCloseable {
     public record Members(List<UpstreamShard> shards, Set<String> alive, Set<String> failed) {
 
         /**
-         * Reads the answer to CLUSTER NODES.
+         * Parses the reply to CLUSTER NODES.
          *
-         * @param asked the server that has answered. It may not know its own host
+         * @param asked the server that has replied. It may not know its own host
          */
         public static Members of(String nodes, Server asked) throws IOException {
             return of(lines(nodes), asked, false);
         }
 
-        /** The same for an active site. Its failed replicas belong to their shards: one may return and take over while the line is cut. */
+        /** The same for an active site. Its failed replicas belong to their shards: one may return and take over during a partition. */
         public static Members ofSite(String nodes, Server asked) throws IOException {
             return of(lines(nodes), asked, true);
         }
@@ -65,27 +65,27 @@ public final class UpstreamTopology implements AutoCloseable {
     }
 
     /** @param earlier the servers that an earlier runner knew */
-    UpstreamTopology(FollowPlan plan, UpstreamKind.Questions questions, LinkServices services, List<Server> earlier) {
+    UpstreamTopology(FollowPlan plan, UpstreamKind.Queries queries, LinkServices services, List<Server> earlier) {
         this.plan = plan;
         this.services = services;
-        this.questions = questions;
+        this.queries = queries;
         known.add(new Server(plan.host(), plan.port()));
         known.addAll(earlier);
-        askedNanos = services.clock().nanos() - PERIOD_NANOS;
+        polledNanos = services.clock().nanos() - PERIOD_NANOS;
     }
 
-    /** Has no shards if they are not known yet. Asks the upstream again if it is time for that. */
+    /** Has no shards if they are not known yet. Polls the upstream again if that is due. */
     synchronized Members members() {
         long now = services.clock().nanos();
-        if (!asking && now - askedNanos >= PERIOD_NANOS) {
-            asking = true;
-            askedNanos = now;
-            services.threads().startVirtual("follow-topology", this::ask);
+        if (!polling && now - polledNanos >= PERIOD_NANOS) {
+            polling = true;
+            polledNanos = now;
+            services.threads().startVirtual("follow-topology", this::poll);
         }
         return latest;
     }
 
-    /** Adds servers that may be asked. */
+    /** Adds servers that may be polled. */
     synchronized void learn(List<Server> servers) {
         known.addAll(servers);
         while (known.size() > KNOWN_MAX) {
@@ -103,7 +103,7 @@ public final class UpstreamTopology implements AutoCloseable {
         known.addAll(servers);
     }
 
-    /** All servers that may be asked. */
+    /** All servers that may be polled. */
     synchronized List<Server> known() {
         return List.copyOf(known);
     }
@@ -113,31 +113,31 @@ public final class UpstreamTopology implements AutoCloseable {
         return problem;
     }
 
-    private void ask() {
+    private void poll() {
         Members found = null;
-        Server answering = null;
+        Server responder = null;
         String reason = null;
         List<Server> servers;
         synchronized (this) {
-            servers = known.stream().sorted(Comparator.comparing(server -> !server.equals(answered))).toList();
+            servers = known.stream().sorted(Comparator.comparing(server -> !server.equals(lastResponder))).toList();
         }
         for (Server server : servers) {
             try {
-                found = ask(server);
-                answering = server;
+                found = poll(server);
+                responder = server;
                 reason = null;
                 break;
             } catch (IOException failure) {
                 reason = server + ": " + failure.getMessage();
             } catch (RuntimeException fault) {
-                // the next server may answer, and the next round has to take place
+                // the next server may reply, and the next round must take place
                 Uncaught.report(fault);
                 reason = server + ": " + fault;
             }
         }
         synchronized (this) {
-            asking = false;
-            answered = answering;
+            polling = false;
+            lastResponder = responder;
             problem = reason;
             if (found != null && !found.shards().isEmpty()) {
                 latest = found;
@@ -146,15 +146,15 @@ public final class UpstreamTopology implements AutoCloseable {
         }
     }
 
-    private Members ask(Server server) throws IOException {
-        Members told = questions.members(server);
+    private Members poll(Server server) throws IOException {
+        Members reported = queries.members(server);
         // a server without cluster mode may be a replica: the link finds the primary
-        return told == null ? new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of()) : told;
+        return reported == null ? new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of()) : reported;
     }
 
     @Override
     public void close() {
-        questions.close();
+        queries.close();
     }
 
     private static List<ClusterNodesLine> lines(String nodes) throws IOException {

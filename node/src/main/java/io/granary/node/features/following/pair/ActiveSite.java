@@ -26,8 +26,8 @@ public final class ActiveSite implements UpstreamKind {
     }
 
     @Override
-    public Questions questions(FollowPlan plan) {
-        return new ActiveSiteQuestions(plan, services);
+    public Queries queries(FollowPlan plan) {
+        return new ActiveSiteQueries(plan, services);
     }
 
     @Override
@@ -57,7 +57,7 @@ public final class ActiveSite implements UpstreamKind {
     }
 
     @Override
-    public void rest() {
+    public void idle() {
         completeness.forget();
     }
 }

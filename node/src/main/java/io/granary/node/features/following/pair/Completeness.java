@@ -23,14 +23,14 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the time up to which a standby is complete: that of the latest {@link Round} whose offsets the owners have confirmed.
+ * Determines the recovery point of a standby: the time of the latest {@link Round} whose offsets the owners have confirmed.
  *
- * <p>WHY NO EARLIER WRITE IS MISSING. The time is taken before the first question is sent. Each slot has exactly one primary in the round,
- * which has answered under its lease. So its log contains each write to the slot that was acknowledged before that time, unless the active
- * site has lost it. Only the clock of this node is used.
+ * <p>WHY NO EARLIER WRITE IS MISSING. The time is taken before the first request is sent. Each slot has exactly one primary in the round,
+ * which has replied under its lease. Its log therefore contains each write to the slot that was acknowledged before that time, unless the
+ * active site has lost it. Only the clock of this node is used.
  *
  * <p>The time is stored in the home slot together with a checkpoint of all slots: the number of each copy, and the last step of each owner.
- * An owner may lose changes later. So a take-over compares this checkpoint with the markers ({@link LostSite}), also on a runner that has
+ * An owner may lose changes later, so a take-over compares this checkpoint with the markers ({@link LostSite}), even on a runner that has
  * never reached the active site.
  */
 final class Completeness {
@@ -49,12 +49,12 @@ final class Completeness {
         this.services = services;
     }
 
-    /** The time; 0 if there is none, or this node is not the runner of a standby. */
+    /** The recovery point; 0 if there is none, or this node is not the runner of a standby. */
     long upToMs() {
         return upToMs;
     }
 
-    synchronized void heard(Round round) {
+    synchronized void onRound(Round round) {
         Site site = services.following().site();
         if (site == null || services.following().state() != SiteState.STANDBY || !round.of(site).coversAllSlots()) {
             return;
@@ -68,7 +68,7 @@ final class Completeness {
         open.add(round.of(site));
     }
 
-    /** This node is not the runner of a standby. */
+    /** Called when this node is not the runner of a standby. */
     void forget() {
         read = null;
         upToMs = 0;

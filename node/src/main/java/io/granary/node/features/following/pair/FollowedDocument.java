@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
-import io.granary.node.features.following.link.Answers;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.Parallel;
 import io.granary.node.network.NodeConnection;
@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class FollowedDocument {
 
-    /** The code of large libraries may share a slow line with a snapshot. */
-    private static final int ANSWER_MS = 60_000;
+    /** The code of large libraries may share a slow network with a snapshot. */
+    private static final int REPLY_TIMEOUT_MS = 60_000;
     private static final byte[] REQUEST = RequestEncoder.encode("CLUSTER", "FOLLOW", "SHARED");
 
     private final LinkServices services;
     private final AtomicBoolean reading = new AtomicBoolean();
-    /** Numbers the readings in the order of their beginnings. */
+    /** Numbers the reads in the order in which they start. */
     private final AtomicLong begun = new AtomicLong();
     @GuardedBy("this")
     private long adopted;
@@ -52,7 +52,7 @@ final class FollowedDocument {
         if (call.argc() != 3) {
             throw Errors.SYNTAX;
         }
-        new Answers(services).defer(call, ANSWER_MS, () -> {
+        new DeferredReplies(services).defer(call, REPLY_TIMEOUT_MS, () -> {
             byte[] exported = services.travelling().export();
             // checked second, so that no change from after the end of the pair leaves this site
             services.following().requireSite();
@@ -60,8 +60,8 @@ final class FollowedDocument {
         });
     }
 
-    /** Begins to read if the answers of a round show a change. */
-    void heard(Round round) {
+    /** Starts a read if the replies of a round show a change. */
+    void onRound(Round round) {
         Site site = services.following().site();
         if (site == null || !follows(site)) {
             problem = null;
@@ -79,7 +79,7 @@ final class FollowedDocument {
         try {
             adopt(site, owners, owner -> {
                 try (NodeConnection connection = SiteReport.open(owner.server(), site.pair(), services)) {
-                    return connection.ask(ANSWER_MS, REQUEST);
+                    return connection.ask(REPLY_TIMEOUT_MS, REQUEST);
                 }
             });
             compared = versions;
@@ -98,33 +98,33 @@ final class FollowedDocument {
      *
      * @param primaries idle connections, at least one
      */
-    void catchUp(Site site, List<NodeConnection> primaries, int answerMs) throws IOException {
-        adopt(site, primaries, connection -> connection.ask(answerMs, REQUEST));
+    void catchUp(Site site, List<NodeConnection> primaries, int replyTimeoutMs) throws IOException {
+        adopt(site, primaries, connection -> connection.ask(replyTimeoutMs, REQUEST));
     }
 
     /** Sends the request to a primary. */
-    private interface Asking<T> {
+    private interface Fetcher<T> {
         Frame ask(T primary) throws IOException;
     }
 
-    private <T> void adopt(Site site, List<T> primaries, Asking<T> asking) throws IOException {
+    private <T> void adopt(Site site, List<T> primaries, Fetcher<T> fetcher) throws IOException {
         long number = begun.incrementAndGet();
         Queue<Exported> exports = new ConcurrentLinkedQueue<>();
         Parallel.atEach(primaries, services.faults(), primary -> {
-            Frame answer = asking.ask(primary);
+            Frame answer = fetcher.ask(primary);
             if (!(answer instanceof Frame.Bulk document)) {
                 throw new IOException(answer.text());
             }
             exports.add(Exported.parse(document.bytes()));
         });
-        // a runner that is cut off from its site may not know that the site has taken over
+        // a runner that is partitioned from its site may not know that the site has taken over
         if (!services.awaitLease()) {
             throw new IOException("this node does not reach the other primaries of its site");
         }
         adopt(site, exports.stream().reduce(Exported::merge).orElseThrow(), number);
     }
 
-    /** A reading that has begun earlier must not undo a later one. */
+    /** A read that started earlier must not undo a later one. */
     private synchronized void adopt(Site site, Exported theirs, long number) throws IOException {
         if (number > adopted) {
             List<String> changed = services.travelling().adopt(theirs, () -> follows(site));
@@ -140,7 +140,7 @@ final class FollowedDocument {
         return services.following().state() == SiteState.STANDBY && now != null && now.isIn(site.pair().id(), site.epoch());
     }
 
-    /** Why the last reading has failed, or null. */
+    /** Why the last read has failed, or null. */
     @Nullable String problem() {
         return problem;
     }

@@ -7,8 +7,8 @@ import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
-import io.granary.node.features.following.link.Answers;
 import io.granary.node.features.following.link.Applied;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.Json;
 import io.granary.node.features.following.link.Link;
 import io.granary.node.features.following.link.LinkServices;
@@ -32,12 +32,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets this site take over without the help of the other one:
+ * Disaster recovery: this site takes over without the cooperation of the other one.
  *
  * <pre>
  * 1. the other site does not work
  * 2. the links apply what has arrived
- * 3. all slots are complete ({@link Holdings})
+ * 3. all slots are complete ({@link StandbyCoverage})
  * 4. the links end, and the owners take no further steps. All slots are still complete
  * 5. all nodes begin the next epoch of this site, with the {@link Loss}
  * </pre>
@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LostSite {
 
-    private static final int ANSWER_MS = 40_000;
+    private static final int REPLY_TIMEOUT_MS = 40_000;
     private static final int APPLY_MS = 15_000;
     /** The log may end inside a unit, so that a link never reaches its end. */
     private static final int STILL_MS = 1500;
@@ -66,7 +66,7 @@ final class LostSite {
     private final Runner runner;
     private final SiteWatch watch;
     private final Completeness completeness;
-    private final Answers answers;
+    private final DeferredReplies replies;
 
     LostSite(LinkServices services, PlanChanges plans, Runner runner, SiteWatch watch, Completeness completeness) {
         this.services = services;
@@ -75,11 +75,11 @@ final class LostSite {
         this.watch = watch;
         this.completeness = completeness;
         following = services.following();
-        answers = new Answers(services);
+        replies = new DeferredReplies(services);
     }
 
     void lost(NodeCall call) {
-        if (Answers.words(call) != 4) {
+        if (DeferredReplies.words(call) != 4) {
             throw Errors.SYNTAX;
         }
         boolean checks = call.is(3, "CHECK");
@@ -87,7 +87,7 @@ final class LostSite {
         if (!checks && !incomplete && !call.is(3, "COMPLETE")) {
             throw Errors.SYNTAX;
         }
-        answers.atRunner(call, ANSWER_MS, () -> Frame.Bulk.of(takeOver(checks, incomplete).toString()));
+        replies.atRunner(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(takeOver(checks, incomplete).toString()));
     }
 
     private Json takeOver(boolean onlyChecks, boolean mayBeIncomplete) throws IOException {
@@ -97,9 +97,9 @@ final class LostSite {
             throw Errors.err("This site is the active one already");
         }
         if (!services.view().get().isMine(FollowPlan.CLUSTER_HOME) || !services.awaitLease()) {
-            throw new IOException("This node is not surely the owner of slot 0");
+            throw new IOException("This node is not the owner of slot 0 with a valid lease");
         }
-        Round round = watch.askNow(site);
+        Round round = watch.pollNow(site);
         long latest = round.reports().stream().mapToLong(SiteReport::epoch).reduce(site.epoch(), Math::max);
         long epoch = site.isActiveIn(latest) ? latest : latest + 1;
         // a site that has lost its data works for its clients, but this one may have the only copy
@@ -112,13 +112,13 @@ final class LostSite {
         if (!applied && !onlyChecks && !mayBeIncomplete) {
             throw new IOException("This site still applies what it has received");
         }
-        Holdings holdings = holdings(plan, runner.links(), false);
+        StandbyCoverage coverage = coverage(plan, runner.links(), false);
         if (!onlyChecks) {
-            requireComplete(holdings, mayBeIncomplete);
-            holdings = runner.withoutLinks(ended -> enter(site, plan, epoch, ended, mayBeIncomplete));
+            requireComplete(coverage, mayBeIncomplete);
+            coverage = runner.withoutLinks(ended -> enter(site, plan, epoch, ended, mayBeIncomplete));
         }
-        return new Json().put("epoch", epoch).put("completeUpTo", holdings.loss().completeUpToMs())
-                .put("incompleteSlots", holdings.incomplete().toString()).put("applying", !applied)
+        return new Json().put("epoch", epoch).put("completeUpTo", coverage.loss().completeUpToMs())
+                .put("incompleteSlots", coverage.incomplete().toString()).put("applying", !applied)
                 .put("otherSiteWorks", works).put("otherSiteSlots", served.size());
     }
 
@@ -127,7 +127,7 @@ final class LostSite {
         SlotSet served = served(first);
         for (int i = 0; i < FURTHER_ROUNDS && !served.isEmpty() && !served.equals(SlotSet.ALL); i++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(FURTHER_ROUND_MS));
-            served = served.plus(served(watch.askNow(site)));
+            served = served.plus(served(watch.pollNow(site)));
         }
         return served;
     }
@@ -137,24 +137,25 @@ final class LostSite {
     }
 
     /** Steps 4 and 5. */
-    private Holdings enter(Site site, @Nullable FollowPlan plan, long epoch, List<Link> ended, boolean mayBeIncomplete) throws IOException {
+    private StandbyCoverage enter(Site site, @Nullable FollowPlan plan, long epoch, List<Link> ended,
+            boolean mayBeIncomplete) throws IOException {
         if (plan != null) {
             completeness.advance(plan, ended);
         }
-        Holdings holdings = holdings(plan, ended, true);
-        requireComplete(holdings, mayBeIncomplete);
+        StandbyCoverage coverage = coverage(plan, ended, true);
+        requireComplete(coverage, mayBeIncomplete);
         if (!Objects.equals(plan, following.inForce()) || !following.requireSite().isIn(site.pair().id(), site.epoch())) {
             throw new IOException("The state of this site has changed meanwhile");
         }
-        if (!plans.enter(site.pair().id(), epoch, holdings.loss())) {
+        if (!plans.enter(site.pair().id(), epoch, coverage.loss())) {
             throw new IOException("No other primary of this site has answered. The take-over may still take place");
         }
-        return holdings;
+        return coverage;
     }
 
-    private static void requireComplete(Holdings holdings, boolean mayBeIncomplete) {
-        if (!mayBeIncomplete && !holdings.incomplete().isEmpty()) {
-            throw Errors.err("These slots may lack keys: " + holdings.incomplete());
+    private static void requireComplete(StandbyCoverage coverage, boolean mayBeIncomplete) {
+        if (!mayBeIncomplete && !coverage.incomplete().isEmpty()) {
+            throw Errors.err("These slots may lack keys: " + coverage.incomplete());
         }
     }
 
@@ -179,19 +180,19 @@ final class LostSite {
 
     private static long offset(Link link) {
         Applied applied = link.applied();
-        return applied == null ? -1 : applied.checkpoint().place().offset();
+        return applied == null ? -1 : applied.checkpoint().point().offset();
     }
 
-    /** @param plan null at a closed site, which has no markers that tell whether it has lost keys since it was closed */
-    private Holdings holdings(@Nullable FollowPlan plan, Collection<Link> links, boolean isFinal) throws IOException {
+    /** @param plan null at a closed site, which has no markers that show whether it has lost keys since it was closed */
+    private StandbyCoverage coverage(@Nullable FollowPlan plan, Collection<Link> links, boolean isFinal) throws IOException {
         if (plan == null) {
-            return new Holdings(new Loss(0, List.of()), SlotSet.ALL);
+            return new StandbyCoverage(new Loss(0, List.of()), SlotSet.ALL);
         }
         // the checkpoints first: the markers can only be ahead of them
         CompleteCopy complete = completeness.stored(plan);
         List<Applied> applied = applied(plan, links);
         ClusterView view = services.view().get();
-        return Holdings.of(complete, applied, new OwnerMarkers(services).read(view, isFinal), view);
+        return StandbyCoverage.of(complete, applied, new OwnerMarkers(services).read(view, isFinal), view);
     }
 
     /** The checkpoint of each link, or else what an earlier runner or an earlier copy has stored. */

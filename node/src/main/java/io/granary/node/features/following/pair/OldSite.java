@@ -15,12 +15,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The nodes of the site that gives up its writes in a {@link SiteSwitch}, as the runner of the other site sees them. For one thread. */
+/** The client with which the runner of the new site controls the nodes of the old site in a {@link SiteSwitch}. Not thread-safe. */
 final class OldSite implements AutoCloseable {
 
-    /** A node closes only within this time after its answer to {@link #ask}. A request may wait for a long time in a line that is cut. */
+    /** A node closes only within this time after its reply to {@link #query}. A network partition may delay a request for a long time. */
     private static final long CLOSE_WITHIN_MS = 5000;
-    private static final int ANSWER_MS = 3000;
+    private static final int REPLY_TIMEOUT_MS = 3000;
 
     private final LinkServices services;
     private final Site site;
@@ -36,20 +36,20 @@ final class OldSite implements AutoCloseable {
         id = site.pair().id();
     }
 
-    /** Asks the nodes that have answered in a round, and changes nothing. */
-    List<SwitchReport> ask(Round round) throws IOException {
+    /** Queries the nodes that have replied in a round, and changes nothing. */
+    List<SwitchReport> query(Round round) throws IOException {
         return atEach(round.reports(), SiteReport::server, _ -> SwitchCommand.request(id, epoch, "ASK"));
     }
 
-    /** Lets the nodes refuse writes. The offsets in their answers are final. */
+    /** Makes the nodes reject writes. The offsets in their replies are final. */
     List<SwitchReport> closeNodes(List<SwitchReport> asked) throws IOException {
         return atEach(asked, report -> report.site().server(),
                 report -> SwitchCommand.request(id, epoch, "CLOSE", Long.toString(report.unixMs() + CLOSE_WITHIN_MS)));
     }
 
-    /** Takes the last users, functions, indexes and settings. Each node may have changed them a moment before it was closed. */
-    void bringDocument(FollowedDocument document, List<SwitchReport> closed) throws IOException {
-        document.catchUp(site, closed.stream().map(report -> connections.get(report.site().server())).toList(), ANSWER_MS);
+    /** Fetches the latest users, functions, indexes and settings. Each node may have changed them just before it was closed. */
+    void fetchDocument(FollowedDocument document, List<SwitchReport> closed) throws IOException {
+        document.catchUp(site, closed.stream().map(report -> connections.get(report.site().server())).toList(), REPLY_TIMEOUT_MS);
     }
 
     /** Lets the site follow from a point on. The server is any of its nodes. */
@@ -58,8 +58,8 @@ final class OldSite implements AutoCloseable {
     }
 
     /**
-     * Sends a request to some nodes at the same time. Fails unless each slot has one owner among the answers, and all nodes have answered
-     * that could become an owner.
+     * Sends a request to some nodes in parallel. Fails unless each slot has one owner among the replies, and all nodes that could become an
+     * owner have replied.
      */
     private <T> List<SwitchReport> atEach(List<T> targets, Function<T, Server> address, Function<T, String[]> request) throws IOException {
         List<SwitchReport> reports = new CopyOnWriteArrayList<>();
@@ -84,7 +84,7 @@ final class OldSite implements AutoCloseable {
     }
 
     private String order(Server server, String... words) throws IOException {
-        return connection(server).order(ANSWER_MS, words);
+        return connection(server).order(REPLY_TIMEOUT_MS, words);
     }
 
     private NodeConnection connection(Server server) throws IOException {

@@ -9,8 +9,8 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Group;
 
 /**
- * Ends the connections of applications when the other site takes over, so that they look up their server again. Otherwise a writer would
- * get READONLY for good, and a subscriber or a blocked worker would hear nothing. A client that connects later stays, because a standby
+ * Closes the connections of applications when the other site takes over, so that they resolve their server again. Otherwise a writer would
+ * get READONLY forever, and a subscriber or a blocked worker would receive nothing. A client that connects later stays, because a standby
  * serves reads.
  */
 final class OldSiteClients {
@@ -25,7 +25,7 @@ final class OldSiteClients {
         this.registry = registry;
     }
 
-    /** The site or its state has changed, and clients get the new refusal already. For one thread at a time. */
+    /** Called when the site or its state has changed, and clients already get the new error. For one thread at a time. */
     void changed() {
         Site site = following.site();
         if (hadEpoch && site != null && !site.isActive()) {

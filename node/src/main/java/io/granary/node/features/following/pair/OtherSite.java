@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /** Connections to the nodes of the other site. They stay open, because a new one with TLS and a login takes four round trips. */
 final class OtherSite implements AutoCloseable {
 
-    private static final int ANSWER_MS = 3000;
+    private static final int REPLY_TIMEOUT_MS = 3000;
 
     private final Dialer dialer;
     private final Map<Server, NodeConnection> idle = new ConcurrentHashMap<>();
@@ -32,17 +32,17 @@ final class OtherSite implements AutoCloseable {
         this(server -> SiteReport.open(server, pair, services));
     }
 
-    /** Sends a request to a node, and returns the text of its reply. From any thread that may wait. */
+    /** Sends a request to a node, and returns the text of its reply. For any thread that may block. */
     String order(Server server, String... words) throws IOException {
         return order(server, () -> words);
     }
 
-    /** The same with a request that is made when the connection is open. So it reaches no process that has started later. */
+    /** The same with a request that is built when the connection is open, so that it reaches no process that has started later. */
     String order(Server server, Supplier<String[]> request) throws IOException {
         NodeConnection kept = idle.remove(server);
         NodeConnection connection = kept != null && kept.isOpen() ? kept : dialer.open(server);
         try {
-            String answer = connection.order(ANSWER_MS, request.get());
+            String answer = connection.order(REPLY_TIMEOUT_MS, request.get());
             if (idle.putIfAbsent(server, connection) != null || closed) {
                 connection.close();
             }

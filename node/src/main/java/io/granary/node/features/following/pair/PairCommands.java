@@ -8,7 +8,7 @@ import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.Pair;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
-import io.granary.node.features.following.link.Answers;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.system.Deadline;
 import io.granary.resp.Frame;
@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  */
 final class PairCommands {
 
-    private static final int ANSWER_MS = 5000;
+    private static final int REPLY_TIMEOUT_MS = 5000;
     private static final int PAIR_MS = 30_000;
     private static final int POLL_MS = 20;
 
@@ -47,7 +47,7 @@ final class PairCommands {
     private final PlanChanges plans;
     private final Pairing pairing;
     private final SiteWatch watch;
-    private final Answers answers;
+    private final DeferredReplies replies;
     private final Supplier<String> linesOfRunner;
 
     PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, Supplier<String> linesOfRunner) {
@@ -57,7 +57,7 @@ final class PairCommands {
         this.watch = watch;
         following = services.following();
         pairing = new Pairing(services, plans, watch);
-        answers = new Answers(services);
+        replies = new DeferredReplies(services);
     }
 
     Map<String, Body<NodeCall>> subcommands() {
@@ -73,21 +73,21 @@ final class PairCommands {
         FollowPlan here = FollowCommands.plan(call, standby + 1, call.argc());
         FollowPlan there = FollowCommands.plan(call, 3, standby);
         require(here.standaloneServer() < 0 && here.leaveOut().isEmpty() && there.standaloneServer() < 0 && there.leaveOut().isEmpty());
-        answers.defer(call, PAIR_MS, () -> {
+        replies.defer(call, PAIR_MS, () -> {
             pairing.begin(there, here);
-            return Answers.OK;
+            return DeferredReplies.OK;
         });
     }
 
     private void accept(NodeCall call) {
-        Pair pair = Pair.of(Answers.texts(call, 4));
+        Pair pair = Pair.of(DeferredReplies.texts(call, 4));
         if (pair == null || (!call.is(3, "NEW") && !call.is(3, "RENEW"))) {
             throw Errors.SYNTAX;
         }
         boolean isNew = call.is(3, "NEW");
-        answers.atRunner(call, PAIR_MS, () -> {
+        replies.atRunner(call, PAIR_MS, () -> {
             pairing.accept(pair, isNew);
-            return Answers.OK;
+            return DeferredReplies.OK;
         });
     }
 
@@ -96,7 +96,7 @@ final class PairCommands {
         String id = call.argc() > 3 ? call.request().toText(3) : "";
         long epoch = call.argc() == 5 ? epoch(call, 4) : -1;
         boolean tls = call.session().profile().secured();
-        answers.defer(call, ANSWER_MS, () -> {
+        replies.defer(call, REPLY_TIMEOUT_MS, () -> {
             if (epoch >= 0) {
                 following.confirm(id, epoch);
             } else if (!id.isEmpty()) {
@@ -107,18 +107,18 @@ final class PairCommands {
     }
 
     private void awaitPair(String id) throws IOException {
-        boolean known = Deadline.inMs(services.clock(), ANSWER_MS).await(TimeUnit.MILLISECONDS.toNanos(POLL_MS), () -> {
+        boolean known = Deadline.inMs(services.clock(), REPLY_TIMEOUT_MS).await(TimeUnit.MILLISECONDS.toNanos(POLL_MS), () -> {
             Site site = following.site();
             return site != null && site.pair().id().equals(id);
         });
         if (!known) {
-            throw new IOException("Node " + services.view().get().myself().address() + " has not heard of the pair");
+            throw new IOException("Node " + services.view().get().myself().address() + " does not know the pair");
         }
     }
 
     private void probe(NodeCall call) {
-        require(Answers.words(call) == 3);
-        answers.atRunner(call, ANSWER_MS, () -> new Frame.IntegerFrame(watch.askNow(following.requireSite()).reports().size()));
+        require(DeferredReplies.words(call) == 3);
+        replies.atRunner(call, REPLY_TIMEOUT_MS, () -> new Frame.IntegerFrame(watch.pollNow(following.requireSite()).reports().size()));
     }
 
     private void epoch(NodeCall call) {
@@ -127,28 +127,28 @@ final class PairCommands {
         long epoch = epoch(call, 4);
         Loss loss = call.argc() == 6 ? Loss.parse(call.request().toText(5)) : null;
         require(call.argc() == 5 || loss != null);
-        answers.defer(call, ANSWER_MS, () -> {
+        replies.defer(call, REPLY_TIMEOUT_MS, () -> {
             following.enter(id, epoch, loss);
-            return Answers.OK;
+            return DeferredReplies.OK;
         });
     }
 
     private void rejoin(NodeCall call) {
-        require(Answers.words(call) == 4);
+        require(DeferredReplies.words(call) == 4);
         long epoch = epoch(call, 3);
-        answers.atRunner(call, ANSWER_MS, () -> {
+        replies.atRunner(call, REPLY_TIMEOUT_MS, () -> {
             Site site = following.requireSite();
             if (site.epoch() != epoch) {
                 throw Errors.err("This site is in epoch " + site.epoch());
             }
             following.follow(site.pair().id(), epoch, FollowPlan.copyNumberAt(services.clock().unixMs()));
-            return Answers.OK;
+            return DeferredReplies.OK;
         });
     }
 
     private void open(NodeCall call) {
         require(call.argc() == 3);
-        answers.defer(call, ANSWER_MS, () -> {
+        replies.defer(call, REPLY_TIMEOUT_MS, () -> {
             Site site = following.requireSite();
             if (!site.isActive()) {
                 throw Errors.err("This site cannot be opened, because " + site.pair().other() + " is the active one");
@@ -156,7 +156,7 @@ final class PairCommands {
             if (!plans.enter(site.pair().id(), site.epoch(), site.loss())) {
                 throw new IOException("No other primary of this site has agreed");
             }
-            return Answers.OK;
+            return DeferredReplies.OK;
         });
     }
 

@@ -13,7 +13,7 @@ final class PairEnd {
 
     private final LinkServices services;
     private final Replicas replicas;
-    /** The ID of the present pair; empty for none. */
+    /** The ID of the current pair; empty for none. */
     private String pair = "";
 
     PairEnd(LinkServices services, Replicas replicas) {

@@ -7,11 +7,11 @@ import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
+import io.granary.node.features.following.link.BacklogEstimate;
 import io.granary.node.features.following.link.Json;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.LinkStatus;
 import io.granary.node.features.following.link.OwnerMarkers;
-import io.granary.node.features.following.link.Reserve;
 import io.granary.node.features.following.link.Runner;
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.info.InfoWriter;
@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a node that belongs to a pair of sites. It connects the classes of this package. */
+/** The component of a node that belongs to a pair of sites. It wires the classes of this package. */
 public final class PairOfSites implements ProblemSource, AutoCloseable {
 
     private final LinkServices services;
@@ -32,7 +32,7 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     private final Runner runner;
     private final SiteWatch watch;
     private final FollowedDocument document;
-    private final Differences differences;
+    private final ConfigDrift drift;
     private final PairProblems problems;
     private final SiteSwitch siteSwitch;
     private final PairEnd end;
@@ -47,21 +47,21 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         Completeness completeness = active.completeness();
         document = new FollowedDocument(services);
         watch = new SiteWatch(services, completeness::upToMs);
-        watch.onRound(completeness::heard);
-        watch.onRound(document::heard);
-        differences = new Differences(services, watch);
-        problems = new PairProblems(services, runner, watch, differences, this::stall);
+        watch.onRound(completeness::onRound);
+        watch.onRound(document::onRound);
+        drift = new ConfigDrift(services, watch);
+        problems = new PairProblems(services, runner, watch, drift, this::stall);
         siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
         end = new PairEnd(services, replicas);
         clients = new OldSiteClients(following, registry);
-        subcommands.putAll(new PairCommands(services, plans, watch, () -> problems.copyState() + differences.line()).subcommands());
+        subcommands.putAll(new PairCommands(services, plans, watch, () -> problems.copyState() + drift.line()).subcommands());
         subcommands.put("SHARED", document::export);
         subcommands.put("LOST", new LostSite(services, plans, runner, watch, completeness)::lost);
         subcommands.put("MARKERS", new OwnerMarkers(services)::answer);
-        subcommands.put("SWITCH", new SwitchCommand(services, replicas.awaited(), new WayBack(services))::run);
+        subcommands.put("SWITCH", new SwitchCommand(services, replicas.awaited(), new ReverseReplication(services))::run);
     }
 
-    /** The node has begun to serve. */
+    /** Called when the node starts to serve. */
     public void start() {
         following.onChange(end::planned);
         following.onChange(_ -> clients.changed());
@@ -97,20 +97,20 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     private long confirmedOffset() {
         DispatchServices dispatch = services.dispatch().get();
         long offset = Math.min(services.history().offset(), dispatch.gate().safeOffset());
-        // the lease comes second: what a replica acknowledges after its end may be missing at the successor
+        // the lease is checked second: what a replica acknowledges after it has expired may be missing at the successor
         return services.view().get().myself().isPrimary() && dispatch.lease().request() ? offset : 0;
     }
 
     /** Writes those of the runner of a standby. */
     public void writeCopy(InfoWriter out, List<LinkStatus> links) {
         out.field("following_complete_up_to_ms", watch.completeUpToMs())
-                .field("following_break_seconds", links.stream().mapToLong(LinkStatus::breakSeconds).min().orElse(Reserve.UNKNOWN));
+                .field("following_break_seconds", links.stream().mapToLong(LinkStatus::breakSeconds).min().orElse(BacklogEstimate.UNKNOWN));
     }
 
     /** The pair for CLUSTER FOLLOW STATUS; null without one. */
     public @Nullable Json json() {
         Json json = watch.json();
-        return json == null ? null : json.putTexts("standbyLacks", differences.lacks());
+        return json == null ? null : json.putTexts("standbyLacks", drift.lacks());
     }
 
     @Override

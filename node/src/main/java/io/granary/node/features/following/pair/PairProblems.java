@@ -19,30 +19,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The problems of a pair of sites. Each node tells why it refuses writes, unless its site is a standby, which is meant to refuse them. The
- * runner also tells what is wrong with the other site, and with the copy. A pair in order has no problem.
+ * The problems of a pair of sites. Each node reports why it rejects writes, unless its site is a standby, which is meant to reject them.
+ * The runner also reports what is wrong with the other site, and with the copy. A healthy pair has no problem.
  */
 final class PairProblems implements ProblemSource {
 
-    /** A failover of the other site or a short cut of the line does not take so long. */
+    /** A failover of the other site or a short network outage does not take this long. */
     private static final long SILENT_MS_MAX = 5000;
     private static final long BEHIND_MS_MAX = 10_000;
 
     private final Following following;
     private final Runner runner;
     private final SiteWatch watch;
-    private final Differences differences;
+    private final ConfigDrift drift;
     private final Clock clock;
     private final Function<List<LinkStatus>, @Nullable String> stalls;
 
     /** @param stalls why the runner with some links does not keep up, or null */
     PairProblems(
-            LinkServices services, Runner runner, SiteWatch watch, Differences differences,
+            LinkServices services, Runner runner, SiteWatch watch, ConfigDrift drift,
             Function<List<LinkStatus>, @Nullable String> stalls) {
         this.stalls = stalls;
         this.runner = runner;
         this.watch = watch;
-        this.differences = differences;
+        this.drift = drift;
         following = services.following();
         clock = services.clock();
     }
@@ -67,7 +67,7 @@ final class PairProblems implements ProblemSource {
 
     /** The effect is none, because an operator may want a cheaper standby. */
     private void reportLacks(Site site, SiteState state, ProblemReport report) {
-        String lacks = String.join(", ", differences.lacks());
+        String lacks = String.join(", ", drift.lacks());
         if (!lacks.isEmpty()) {
             String standby = site.isActive() ? "the standby, " + site.pair().other() + "," : "this standby";
             report.add(problem(site, ProblemCode.STANDBY_DIFFERS, Effect.NONE,
@@ -83,7 +83,7 @@ final class PairProblems implements ProblemSource {
         }
         if (watch.silentMs() > SILENT_MS_MAX) {
             Problem silence = silence(site, !round.reports().isEmpty());
-            // data that fills the line may delay all answers
+            // data that saturates the network may delay all replies
             if (silence.code() != ProblemCode.OTHER_SITE_SILENT || runner.links().stream().noneMatch(Link::receivesData)) {
                 return silence.fact("state", state.text());
             }
@@ -109,21 +109,21 @@ final class PairProblems implements ProblemSource {
         }
     }
 
-    /** @param strangers whether nodes answer that do not belong to the pair */
-    private Problem silence(Site site, boolean strangers) {
+    /** @param foreignNodes whether nodes reply that do not belong to the pair */
+    private Problem silence(Site site, boolean foreignNodes) {
         String other = site.pair().other();
         SiteWatch.Failure failure = watch.lastFailure();
         // a site that has lost its data has also lost the user of the pair
-        if (strangers || failure.refusal() == PeerRefusal.WRONG_PASSWORD) {
+        if (foreignNodes || failure.refusal() == PeerRefusal.WRONG_PASSWORD) {
             return problem(site, ProblemCode.OTHER_SITE_UNPAIRED, Effect.AT_RISK,
-                    "finds that the other site, " + other + ", does not know " + (strangers ? "the pair" : "the login of the pair"));
+                    "finds that the other site, " + other + ", does not know " + (foreignNodes ? "the pair" : "the login of the pair"));
         }
         return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK,
                 "gets no answer from the other site, " + other + " (" + failure.text() + ")"
                 + (site.isActive() && site.loss() != null ? ", which accepts writes if it runs and has not heard of the take-over" : ""));
     }
 
-    /** The active site knows only whether its standby is in order, or held. */
+    /** The active site knows only whether its standby is healthy, or held. */
     private static @Nullable Problem ofStandby(Site site, List<SiteReport> others) {
         if (others.isEmpty() || others.stream().anyMatch(SiteReport::keepsUp)) {
             return null;
@@ -139,7 +139,7 @@ final class PairProblems implements ProblemSource {
                         "finds that the standby, " + site.pair().other() + ", lacks writes");
     }
 
-    /** The line of a {@link SiteReport} in which the runner of a standby tells of its copy; empty if there is none. */
+    /** The line of a {@link SiteReport} in which the runner of a standby reports the state of its copy; empty if there is none. */
     String copyState() {
         Site site = following.site();
         if (site == null || following.state() != SiteState.STANDBY || watch.latest() == null) {

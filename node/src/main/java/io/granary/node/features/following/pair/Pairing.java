@@ -59,7 +59,7 @@ final class Pairing {
         }
         requireNoMoveIn();
         Pair pair = pair(UUID.randomUUID().toString().replace("-", ""), false, there);
-        orderAtAllNodes("CLUSTER", "FOLLOW", "SITE");
+        sendToAllNodes("CLUSTER", "FOLLOW", "SITE");
         requireNoKeys();
         following.pair(pair, List.of());
         try {
@@ -94,7 +94,7 @@ final class Pairing {
 
     /** Waits until all nodes of this cluster know a pair. */
     private void awaitAllNodes(Pair pair) {
-        orderAtAllNodes("CLUSTER", "FOLLOW", "SITE", pair.id());
+        sendToAllNodes("CLUSTER", "FOLLOW", "SITE", pair.id());
     }
 
     /** Step 3 at the standby. Returns the nodes of the other site. */
@@ -141,8 +141,8 @@ final class Pairing {
             throw Errors.err(name + " finds another cluster at " + standby);
         }
         if (isNew) {
-            // each node is confirmed before it hears of the pair, so that it never refuses a write
-            orderAtAllNodes("CLUSTER", "FOLLOW", "SITE", pair.id(), "0");
+            // each node is confirmed before it learns of the pair, so that it never rejects a write
+            sendToAllNodes("CLUSTER", "FOLLOW", "SITE", pair.id(), "0");
         }
         following.pair(pair, addresses(report));
         if (isNew) {
@@ -160,7 +160,7 @@ final class Pairing {
         return report.nodes().stream().map(Server::toString).sorted().toList();
     }
 
-    private void orderAtAllNodes(String... request) {
+    private void sendToAllNodes(String... request) {
         for (NodeView node : services.view().get().nodes()) {
             try (NodeConnection connection = services.nodes().open(node)) {
                 connection.order(request);

@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * @param version changes with what a standby gets from its shared document
  * @param id its replication ID
  * @param offset the end of its log
- * @param slots those that it surely owns: none unless it is a primary that holds its lease
+ * @param slots those that it certainly owns: none unless it is a primary that holds its lease
  * @param keepsUp whether it is the runner of a standby whose copy is complete and current
  * @param held whether it is the runner of a standby that keeps keys which the active site has lost
  * @param lacks what the standby lacks, if it is the runner of the active site
  */
 record SiteReport(
         Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes,
-        String version, String id, long offset, SlotSet slots, boolean keepsUp, boolean held, Offer offer, List<String> lacks) {
+        String version, String id, long offset, SlotSet slots, boolean keepsUp, boolean held, SiteCapabilities offer, List<String> lacks) {
 
     /** The state of a node whose cluster belongs to no pair. */
     static final String NONE = "none";
@@ -57,9 +57,9 @@ record SiteReport(
     }
 
     /**
-     * The answer of this node.
+     * The report of this node.
      *
-     * @param leased whether this node has held its lease since the question arrived
+     * @param leased whether this node has held its lease since the request arrived
      * @param tls whether the other node uses the ports for TLS
      */
     static String text(LinkServices services, boolean leased, boolean tls) {
@@ -82,14 +82,14 @@ record SiteReport(
                 "loss:" + (loss == null ? "" : loss.text()),
                 "nodes:" + Server.text(nodes),
                 "version:" + services.travelling().version(),
-                "offer:" + Offer.of(services.configuration()).text(),
+                "offer:" + SiteCapabilities.of(services.configuration()).text(),
                 "id:" + services.history().ids().id(),
                 "offset:" + services.history().offset(),
                 "slots:" + slots);
     }
 
     static SiteReport parse(Server server, String text) throws IOException {
-        Map<String, String> facts = UpstreamServers.facts(text);
+        Map<String, String> facts = UpstreamServers.parseInfo(text);
         String slots = facts.getOrDefault("slots", "");
         String lacks = facts.get("lacks");
         try {
@@ -99,7 +99,7 @@ record SiteReport(
                     Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")),
                     facts.getOrDefault("version", ""), facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
                     slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"),
-                    Offer.parse(facts.getOrDefault("offer", "")), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
+                    SiteCapabilities.parse(facts.getOrDefault("offer", "")), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
         } catch (IllegalArgumentException _) {
             throw new IOException("the answer to CLUSTER FOLLOW SITE cannot be read");
         }
@@ -112,7 +112,7 @@ record SiteReport(
 
     /** Whether a link has applied all changes that this primary had when it answered. */
     boolean isIncludedIn(Applied link) {
-        return id.equals(link.id()) && link.checkpoint().place().offset() >= offset && link.checkpoint().slots().containsAll(slots);
+        return id.equals(link.id()) && link.checkpoint().point().offset() >= offset && link.checkpoint().slots().containsAll(slots);
     }
 
     boolean is(SiteState other) {

@@ -10,9 +10,9 @@ import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
 import io.granary.node.features.following.SlotMarkers;
-import io.granary.node.features.following.link.Answers;
 import io.granary.node.features.following.link.Applied;
 import io.granary.node.features.following.link.Checkpoint;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.Json;
 import io.granary.node.features.following.link.Link;
 import io.granary.node.features.following.link.LinkServices;
@@ -43,22 +43,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Swaps the roles of the two sites of a pair. The runner of the standby, the <i>new site</i>, leads:
+ * The switchover, which swaps the roles of the two sites of a pair. The runner of the standby, the <i>new site</i>, leads:
  *
  * <pre>
  * 1. it checks that all nodes of the old site answer, that the links are close behind, and that its own site has all slots
- * 2. each node of the old site begins the next epoch, so it refuses writes. Each primary tells where its log ends
+ * 2. each node of the old site begins the next epoch, so it refuses writes. Each primary reports where its log ends
  * 3. the new site takes the shared state; the links reach these offsets, and end
- * 4. each owner of the new site tells where its log ends. The runner checks the markers, and stores this {@link SwitchPoint}
+ * 4. each owner of the new site reports where its log ends. The runner checks the markers, and stores this {@link SwitchPoint}
  * 5. the new site begins the epoch, and accepts writes
- * 6. the old site follows from the switch point on ({@link WayBack})
+ * 6. the old site follows from the switch point on ({@link ReverseReplication})
  * </pre>
  *
  * <p>WHY THERE IS NO UNDO. A runner that opened the old site again would have to be sure that no other runner does step 5. So after step 2
  * all runners go forward, and cannot disagree. Each step may be repeated, also by two runners at once. A runner of the new site that finds
  * a node of the old site in the next epoch does steps 2 to 6. If it finds its own site active and the old one closed, it does step 6.
  *
- * <p>Writes pause from step 2 to step 5: for one and a half round trips of the line, or longer if the links are behind.
+ * <p>Writes pause from step 2 to step 5: for one and a half round trips between the sites, or longer if the links are behind.
  */
 final class SiteSwitch {
 
@@ -66,8 +66,8 @@ final class SiteSwitch {
     private static final long LAG_MS = 1500;
     /** After this time, step 3 asks for the offsets again. A primary of the old site may have failed. */
     private static final long LAST_CHANGES_MS = 3000;
-    private static final int ANSWER_MS = 30_000;
-    private static final long TURN_MS = 5000;
+    private static final int REPLY_TIMEOUT_MS = 30_000;
+    private static final long LOCK_TIMEOUT_MS = 5000;
     private static final long WHOLE_ROUND_MS = 5000;
     private static final long ROUND_POLL_NANOS = 50_000_000;
     private static final long STORED_MS = 200;
@@ -79,8 +79,8 @@ final class SiteSwitch {
     private final SiteWatch watch;
     private final FollowedDocument document;
     private final PlanChanges plans;
-    private final ReentrantLock turn = new ReentrantLock();
-    /** Why {@link #resume} has failed last. Guarded by {@link #turn}. */
+    private final ReentrantLock lock = new ReentrantLock();
+    /** Why {@link #resume} has failed last. Guarded by {@link #lock}. */
     private String logged = "";
 
     SiteSwitch(LinkServices services, Runner runner, SiteWatch watch, FollowedDocument document, PlanChanges plans) {
@@ -90,15 +90,15 @@ final class SiteSwitch {
         this.document = document;
         this.plans = plans;
         following = services.following();
-        watch.onRound(this::heard);
+        watch.onRound(this::onRound);
     }
 
     /** CLUSTER FOLLOW TAKEOVER at a site of a pair. */
     void takeOver(NodeCall call) {
-        if (Answers.words(call) != 3) {
+        if (DeferredReplies.words(call) != 3) {
             throw Errors.SYNTAX;
         }
-        new Answers(services).atRunner(call, ANSWER_MS, () -> Frame.Bulk.of(run()));
+        new DeferredReplies(services).atRunner(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(run()));
     }
 
     /**
@@ -109,7 +109,7 @@ final class SiteSwitch {
      */
     private String run() throws IOException {
         awaitWholeRound();
-        takeTurn();
+        acquireLock();
         try {
             Site site = following.requireSite();
             Round round = watch.latest();
@@ -117,11 +117,11 @@ final class SiteSwitch {
                 throw Errors.err("This site is not the standby");
             }
             if (round == null) {
-                throw Errors.err("This node has not heard from the other site yet");
+                throw Errors.err("This node has no reply from the other site yet");
             }
             return swap(site, round.of(site), hasBegun(site, round));
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 
@@ -135,9 +135,9 @@ final class SiteSwitch {
                 && round.reports().stream().allMatch(report -> report.nodes().size() <= round.reports().size());
     }
 
-    private void takeTurn() throws IOException {
+    private void acquireLock() throws IOException {
         try {
-            if (!turn.tryLock(TURN_MS, TimeUnit.MILLISECONDS)) {
+            if (!lock.tryLock(LOCK_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
                 throw new IOException("another switch has begun");
             }
         } catch (InterruptedException interrupted) {
@@ -154,10 +154,10 @@ final class SiteSwitch {
     private String swap(Site site, Round round, boolean begun) throws IOException {
         long epoch = site.epoch() + 1;
         try (OldSite old = new OldSite(site, epoch, services)) {
-            List<SwitchReport> asked = begun ? old.ask(round) : check(old, round);
+            List<SwitchReport> asked = begun ? old.query(round) : check(old, round);
             long closingNanos = services.clock().nanos();
             List<SwitchReport> closed = old.closeNodes(asked);
-            old.bringDocument(document, closed);
+            old.fetchDocument(document, closed);
             awaitLinks(closed, LAST_CHANGES_MS);
             SwitchPoint point = runner.withoutLinks(links -> open(site, closed, links));
             long waitedMs = TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - closingNanos);
@@ -173,7 +173,7 @@ final class SiteSwitch {
     /** Step 1. */
     private List<SwitchReport> check(OldSite old, Round round) {
         try {
-            List<SwitchReport> reports = old.ask(round);
+            List<SwitchReport> reports = old.query(round);
             requireNothingToUndo(reports);
             ClusterView view = services.view().get();
             if (!view.ok() || view.nodes().stream().anyMatch(node -> !view.ownedBy(node).isEmpty() && !isReachable(node))) {
@@ -240,7 +240,7 @@ final class SiteSwitch {
         }
         ClusterView view = services.view().get();
         SlotMarkers markers = new OwnerMarkers(services).read(view, isFinal);
-        return checkpoints.stream().map(each -> Holdings.kept(each, markers, view)).reduce(SlotSet.ALL, SlotSet::minus);
+        return checkpoints.stream().map(each -> StandbyCoverage.kept(each, markers, view)).reduce(SlotSet.ALL, SlotSet::minus);
     }
 
     /**
@@ -277,7 +277,7 @@ final class SiteSwitch {
         services.awaitStored(STORED_MS);
         // the next runner may be in the middle of a new copy
         if (!services.awaitLease() || !runner.runs(following.plan())) {
-            throw new IOException("this node is not surely the owner of slot 0");
+            throw new IOException("this node is not the owner of slot 0 with a valid lease");
         }
         if (!plans.enter(site.pair().id(), epoch, null)) {
             throw new IOException("no other primary of this site has answered");
@@ -290,7 +290,7 @@ final class SiteSwitch {
         ClusterView view = services.view().get();
         String[] request = SwitchCommand.request(site.pair().id(), site.epoch() + 1, "POSITION");
         List<Position> positions = new ArrayList<>();
-        for (Map.Entry<NodeView, String> answer : SwitchCommand.askOwners(services, request).entrySet()) {
+        for (Map.Entry<NodeView, String> answer : SwitchCommand.sendToOwners(services, request).entrySet()) {
             NodeView owner = answer.getKey();
             Position end = Position.parse(answer.getValue());
             if (!end.shard().slots().equals(view.ownedBy(owner))) {
@@ -309,9 +309,9 @@ final class SiteSwitch {
 
     // ---- after a failure
 
-    private void heard(Round round) {
+    private void onRound(Round round) {
         Site site = following.site();
-        if (site != null && !turn.isLocked() && (site.isActive() ? !awaitsPoint(site, round).isEmpty() : hasBegun(site, round))) {
+        if (site != null && !lock.isLocked() && (site.isActive() ? !awaitsPoint(site, round).isEmpty() : hasBegun(site, round))) {
             services.threads().startVirtual("follow-switch", () -> resume(round));
         }
     }
@@ -323,9 +323,9 @@ final class SiteSwitch {
                         && report.is(SiteState.CLOSED)).toList();
     }
 
-    /** Goes on with a switch that this runner or an earlier one has begun. */
+    /** Resumes a switchover that this runner or an earlier one has started. */
     private void resume(Round round) {
-        if (!turn.tryLock()) {
+        if (!lock.tryLock()) {
             return;
         }
         try {
@@ -343,7 +343,7 @@ final class SiteSwitch {
         } catch (RuntimeException | Error fault) {
             services.faults().report("the switch of the sites", fault);
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 

@@ -36,42 +36,42 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps this node informed about the other site, and the other site about this one. There is no thread unless the cluster has belonged to a
- * pair since the start of this node.
+ * pair since this node started.
  *
- * <p>The runner of each site asks all nodes of the other one once a second, and hands on the answers as a {@link Round}. The runner of the
- * active site tells its epoch to each node that lacks it. The runner of the other site confirms the epoch with its question, and takes a
- * later one from an answer. No answer makes this site the active one. A node that is unconfirmed also asks the nodes of its own site.
+ * <p>The runner of each site polls all nodes of the other one once per second, and publishes the replies as a {@link Round}. The runner of
+ * the active site sends its epoch to each node that lacks it. The runner of the other site confirms the epoch with its request, and adopts
+ * a later one from a reply. No reply makes this site the active one. An unconfirmed node also polls the nodes of its own site.
  */
 final class SiteWatch implements AutoCloseable {
 
     private static final long PERIOD_MS = 1000;
     private static final long UNCONFIRMED_PERIOD_MS = 100;
-    /** A round waits so long for its answers. Its questions do not delay those of the next round. */
+    /** A round waits this long for its replies. Its requests do not delay those of the next round. */
     private static final long ROUND_MS = 3000;
     private static final int SERVERS_MAX = 1000;
 
     private final LinkServices services;
     private final Following following;
     private final LongSupplier completeUpToMs;
-    private final Signal news = new Signal();
+    private final Signal wakeup = new Signal();
     private final Thread thread;
     private final List<Consumer<Round>> listeners = new CopyOnWriteArrayList<>();
-    /** The nodes of both sites that have not answered their last question yet. */
-    private final Set<Object> asked = ConcurrentHashMap.newKeySet();
-    /** The nodes of the other site whose last question has failed. A round does not wait for them. */
+    /** The nodes of both sites with a pending request. */
+    private final Set<Object> pending = ConcurrentHashMap.newKeySet();
+    /** The nodes of the other site whose last request has failed. A round does not wait for them. */
     private final Set<Server> failed = ConcurrentHashMap.newKeySet();
-    /** The last answer of each of its other nodes, also if it came too late for its round. */
-    private final Map<Server, SiteReport> answers = new ConcurrentHashMap<>();
+    /** The last reply of each of its other nodes, even if it came too late for its round. */
+    private final Map<Server, SiteReport> lastReports = new ConcurrentHashMap<>();
     /** Null unless this node is the runner of a site. */
     private volatile @Nullable OtherSite other;
     /** The pair whose login {@link #other} uses. */
     private @Nullable Pair watched;
     private volatile boolean finishedRound;
     private volatile @Nullable Failure failure;
-    private volatile long heardNanos;
+    private volatile long lastReplyNanos;
     private volatile boolean closed;
 
-    /** Why a question to the other site has failed. */
+    /** Why a request to the other site has failed. */
     record Failure(String text, PeerRefusal refusal) {}
 
     /** @param completeUpToMs as {@link #completeUpToMs()} */
@@ -83,18 +83,18 @@ final class SiteWatch implements AutoCloseable {
     }
 
     /**
-     * Adds a listener for each round of this runner, also for one without answers. It runs on the thread of the watch, and must not wait.
+     * Adds a listener for each round of this runner, even for one without replies. It runs on the thread of the watch, and must not block.
      */
     void onRound(Consumer<Round> listener) {
         listeners.add(listener);
     }
 
-    /** The site or its state has changed. From any thread. */
+    /** Called when the site or its state has changed. Thread-safe. */
     synchronized void changed() {
         if (thread.getState() == Thread.State.NEW && following.site() != null && !closed) {
             thread.start();
         }
-        news.raise();
+        wakeup.raise();
     }
 
     private void run() {
@@ -110,7 +110,7 @@ final class SiteWatch implements AutoCloseable {
                     services.faults().report("the watch over the other site", fault);
                 }
                 long periodMs = following.state() == SiteState.UNCONFIRMED && other == null ? UNCONFIRMED_PERIOD_MS : PERIOD_MS;
-                news.await(periodMs - TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begunNanos));
+                wakeup.await(periodMs - TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begunNanos));
             } catch (InterruptedException _) {
                 return;
             }
@@ -121,49 +121,49 @@ final class SiteWatch implements AutoCloseable {
         Site site = following.site();
         ClusterView view = services.view().get();
         if (site != null && following.state() == SiteState.UNCONFIRMED) {
-            view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()) && asked.add(node.id()))
-                    .forEach(node -> services.threads().startVirtual("follow-site", () -> askOwn(node, site)));
+            view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()) && pending.add(node.id()))
+                    .forEach(node -> services.threads().startVirtual("follow-site", () -> pollOwnSite(node, site)));
         }
         boolean runs = site != null && view.isMine(FollowPlan.CLUSTER_HOME);
-        OtherSite present = other;
-        if (present != null && (site == null || !runs || !site.pair().equals(watched))) {
-            present.close();
-            present = null;
+        OtherSite current = other;
+        if (current != null && (site == null || !runs || !site.pair().equals(watched))) {
+            current.close();
+            current = null;
             other = null;
             finishedRound = false;
             failure = null;
         }
         if (site != null && runs) {
-            if (present == null) {
-                heardNanos = services.clock().nanos();
-                answers.clear();
+            if (current == null) {
+                lastReplyNanos = services.clock().nanos();
+                lastReports.clear();
                 failed.clear();
-                present = new OtherSite(site.pair(), services);
-                other = present;
+                current = new OtherSite(site.pair(), services);
+                other = current;
                 watched = site.pair();
             }
-            Round round = ask(site, present);
+            Round round = poll(site, current);
             finishedRound = true;
             learn(site, round.of(site));
             listeners.forEach(listener -> listener.accept(round));
         }
     }
 
-    private void askOwn(NodeView node, Site site) {
+    private void pollOwnSite(NodeView node, Site site) {
         try (NodeConnection connection = services.nodes().open(node)) {
             SiteReport report = SiteReport.parse(new Server(node.ip(), node.knownPort()), connection.order("CLUSTER", "FOLLOW", "SITE"));
             if (report.isActive() && site.isIn(report.pair(), report.epoch())) {
                 following.confirm(report.pair(), report.epoch());
             }
         } catch (IOException _) {
-            // the next step asks again
+            // the next step retries
         } finally {
-            asked.remove(node.id());
+            pending.remove(node.id());
         }
     }
 
-    /** Asks the nodes of the pair at the other site now, and not as one of the regular rounds. For the runner. */
-    Round askNow(Site site) throws InterruptedIOException {
+    /** Polls the nodes of the pair at the other site now, outside the regular rounds. For the runner. */
+    Round pollNow(Site site) throws InterruptedIOException {
         try (OtherSite once = new OtherSite(site.pair(), services)) {
             long askedMs = services.clock().unixMs();
             List<SiteReport> reports = new CopyOnWriteArrayList<>();
@@ -181,20 +181,20 @@ final class SiteWatch implements AutoCloseable {
         }
     }
 
-    private Round ask(Site site, OtherSite present) throws InterruptedException {
+    private Round poll(Site site, OtherSite current) throws InterruptedException {
         List<Server> servers = servers(site);
-        present.keepOnly(servers);
+        current.keepOnly(servers);
         failed.retainAll(servers);
-        answers.keySet().retainAll(servers);
+        lastReports.keySet().retainAll(servers);
         long askedMs = services.clock().unixMs();
         List<SiteReport> reports = new CopyOnWriteArrayList<>();
         List<Thread> awaited = new ArrayList<>();
         for (Server server : servers) {
             boolean awaits = !failed.contains(server);
-            if (asked.add(server)) {
-                Thread asking = services.threads().startVirtual("follow-site", () -> ask(site, present, server, reports));
+            if (pending.add(server)) {
+                Thread poller = services.threads().startVirtual("follow-site", () -> poll(site, current, server, reports));
                 if (awaits) {
-                    awaited.add(asking);
+                    awaited.add(poller);
                 }
             }
         }
@@ -202,9 +202,9 @@ final class SiteWatch implements AutoCloseable {
         return round(askedMs, reports);
     }
 
-    /** Confirms the epoch of the other site, unless this one may have taken over. */
-    private String[] question() {
-        // a runner that is cut off from its site, or has just returned, may not know that the site has taken over
+    /** The request of a poll. It confirms the epoch of the other site, unless this one may have taken over. */
+    private String[] pollRequest() {
+        // a runner that is partitioned from its site, or has just returned, may not know that the site has taken over
         Site before = following.site();
         boolean informed = before != null && !before.isActive() && services.awaitLease() && following.shared().isKnownToAll();
         Site site = following.site();
@@ -213,31 +213,31 @@ final class SiteWatch implements AutoCloseable {
                 : new String[] {"CLUSTER", "FOLLOW", "SITE"};
     }
 
-    private void ask(Site site, OtherSite present, Server server, List<SiteReport> reports) {
+    private void poll(Site site, OtherSite current, Server server, List<SiteReport> reports) {
         try {
-            SiteReport report = SiteReport.parse(server, present.order(server, this::question));
+            SiteReport report = SiteReport.parse(server, current.order(server, this::pollRequest));
             boolean lacksEpoch = report.epoch() < site.epoch()
                     || (report.epoch() == site.epoch() && report.loss() == null && site.loss() != null);
             if (report.isOf(site) && site.isActive() && lacksEpoch) {
-                present.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
+                current.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
             }
             reports.add(report);
-            heard(site, report);
+            onReport(site, report);
         } catch (IOException reason) {
             failed.add(server);
             failure = new Failure(server + ": " + reason.getMessage(),
                     reason instanceof NodeConnection.Refusal refusal ? refusal.kind() : PeerRefusal.OTHER);
-            answers.remove(server);
+            lastReports.remove(server);
         } finally {
-            asked.remove(server);
+            pending.remove(server);
         }
     }
 
-    private void heard(Site site, SiteReport report) {
+    private void onReport(Site site, SiteReport report) {
         if (report.isOf(site)) {
-            heardNanos = services.clock().nanos();
+            lastReplyNanos = services.clock().nanos();
         }
-        answers.put(report.server(), report);
+        lastReports.put(report.server(), report);
         failed.remove(report.server());
     }
 
@@ -278,7 +278,7 @@ final class SiteWatch implements AutoCloseable {
         }
     }
 
-    /** The answer that says most about the other site: that with the latest epoch, and of an active node if there is one. */
+    /** The most informative reply: that with the latest epoch, and of an active node if there is one. */
     private static @Nullable SiteReport newest(Round round) {
         return round.reports().stream().max(Comparator.comparingLong(SiteReport::epoch).thenComparing(report -> report.loss() != null)
                 .thenComparing(SiteReport::isActive)).orElse(null);
@@ -286,14 +286,14 @@ final class SiteWatch implements AutoCloseable {
 
     // ---- any thread
 
-    /** The last answer of each node that has not failed since, without a time; null unless this runner has finished a round. */
+    /** The last reply of each node that has not failed since, without a time; null unless this runner has finished a round. */
     @Nullable Round latest() {
-        return finishedRound ? round(0, List.copyOf(answers.values())) : null;
+        return finishedRound ? round(0, List.copyOf(lastReports.values())) : null;
     }
 
-    /** For how long no node of the other site has answered this runner; 0 on other nodes. */
+    /** How long no node of the other site has replied to this runner; 0 on other nodes. */
     long silentMs() {
-        return other == null ? 0 : TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - heardNanos);
+        return other == null ? 0 : TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - lastReplyNanos);
     }
 
     /** The state of the other site, or {@code silent}; empty unless this node is the runner and has finished a round. */
@@ -307,7 +307,7 @@ final class SiteWatch implements AutoCloseable {
         return Optional.of(newest != null ? newest.state() : round.reports().isEmpty() ? "silent" : SiteReport.NONE);
     }
 
-    /** Why no node of the other site has answered its last question, or null. */
+    /** Why no node of the other site has replied to its last request, or null. */
     @Nullable String problem() {
         Round round = latest();
         Site site = following.site();

@@ -6,7 +6,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
-import io.granary.node.features.following.link.Answers;
+import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.Parallel;
 import io.granary.node.features.following.link.UpstreamShard;
@@ -36,35 +36,35 @@ import java.util.stream.Stream;
  */
 final class SwitchCommand {
 
-    private static final int ANSWER_MS = 3000;
+    private static final int REPLY_TIMEOUT_MS = 3000;
     /** A replica or a disk that misses this time may cost a new copy after a failure. */
     private static final int STORED_MS = 200;
 
     private final LinkServices services;
     private final Following following;
     private final AwaitedReplica awaited;
-    private final WayBack wayBack;
-    private final Answers answers;
+    private final ReverseReplication reverse;
+    private final DeferredReplies replies;
 
-    SwitchCommand(LinkServices services, AwaitedReplica awaited, WayBack wayBack) {
+    SwitchCommand(LinkServices services, AwaitedReplica awaited, ReverseReplication reverse) {
         this.services = services;
         this.awaited = awaited;
-        this.wayBack = wayBack;
+        this.reverse = reverse;
         following = services.following();
-        answers = new Answers(services);
+        replies = new DeferredReplies(services);
     }
 
     static String[] request(String id, long epoch, String... step) {
         return Stream.concat(Stream.of("CLUSTER", "FOLLOW", "SWITCH", id, Long.toString(epoch)), Stream.of(step)).toArray(String[]::new);
     }
 
-    /** Sends a request to all owners of slots in this site at the same time. Returns their answers. */
-    static Map<NodeView, String> askOwners(LinkServices services, String... request) throws IOException {
+    /** Sends a request to all slot owners of this site in parallel. Returns their replies. */
+    static Map<NodeView, String> sendToOwners(LinkServices services, String... request) throws IOException {
         ClusterView view = services.view().get();
         Map<NodeView, String> replies = new ConcurrentHashMap<>();
         Parallel.atEach(view.nodes().stream().filter(node -> !view.ownedBy(node).isEmpty()).toList(), services.faults(), owner -> {
             try (NodeConnection connection = services.nodes().open(owner)) {
-                replies.put(owner, connection.order(ANSWER_MS, request));
+                replies.put(owner, connection.order(REPLY_TIMEOUT_MS, request));
             } catch (IOException failure) {
                 throw new IOException(owner.address() + ": " + failure.getMessage(), failure);
             }
@@ -73,7 +73,7 @@ final class SwitchCommand {
     }
 
     void run(NodeCall call) {
-        int words = Answers.words(call);
+        int words = DeferredReplies.words(call);
         if (words < 6) {
             throw Errors.SYNTAX;
         }
@@ -89,29 +89,29 @@ final class SwitchCommand {
             if (!call.is(5, "POSITION") || words != 6) {
                 throw Errors.SYNTAX;
             }
-            answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(position(id, epoch).text()));
+            replies.defer(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(position(id, epoch).text()));
         } else if (call.is(5, "ASK") && words == 6) {
             // the log grows, so that the link of an idle primary also has to show that it works
             services.acknowledgements().ask();
-            answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(SwitchReport.text(services, secured)));
+            replies.defer(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(SwitchReport.text(services, secured)));
         } else if (call.is(5, "CLOSE") && words == 7) {
             if (site.epoch() < epoch && call.nowMs() > Arguments.integer(call.request(), 6)) {
                 // the standby may be far behind by now
                 throw Errors.err("The request has arrived too late");
             }
-            answers.defer(call, ANSWER_MS, () -> {
+            replies.defer(call, REPLY_TIMEOUT_MS, () -> {
                 following.enter(id, epoch, null);
                 return Frame.Bulk.of(SwitchReport.text(services, secured));
             });
         } else if (call.is(5, "FOLLOW") && words == 7) {
             SwitchPoint point = point(call);
-            answers.atRunner(call, 2 * ANSWER_MS, () -> {
-                wayBack.follow(id, epoch, point);
-                return Answers.OK;
+            replies.atRunner(call, 2 * REPLY_TIMEOUT_MS, () -> {
+                reverse.follow(id, epoch, point);
+                return DeferredReplies.OK;
             });
         } else if (call.is(5, "KEEP") && words == 7) {
             SwitchPoint point = point(call);
-            answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(wayBack.keep(id, epoch, point).toString()));
+            replies.defer(call, REPLY_TIMEOUT_MS, () -> Frame.Bulk.of(reverse.keep(id, epoch, point).toString()));
         } else {
             throw Errors.SYNTAX;
         }
@@ -128,7 +128,7 @@ final class SwitchCommand {
     /** The end of the log, before which it has no write of a client. */
     private Position position(String id, long epoch) throws IOException {
         if (!services.awaitLease()) {
-            throw new IOException("this node is not sure that it is a primary");
+            throw new IOException("this node is no primary with a valid lease");
         }
         Position end = keepLog(id, epoch);
         // the old site confirms its slots with the first bytes after the position

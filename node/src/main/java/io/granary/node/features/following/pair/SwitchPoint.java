@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The offsets at which both sites of a planned switch have the same keys. The old site follows the new one from there, without a copy.
+ * The offsets at which both sites of a switchover have the same keys. The old site follows the new one from there, without a copy.
  *
  * @param copyNumber the number of the old site's first copy
  * @param closedMs a time of the old site before the new one was opened

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What a node of the old site answers during a planned switch.
+ * The reply of a node of the old site during a switchover.
  *
  * @param living the IDs of the nodes that it does not regard as failed
  * @param unixMs the time of its clock
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  */
 record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean tls, boolean undoable) {
 
-    /** The answer of this node. {@code secured} says whether the question has come with TLS. */
+    /** The report of this node. {@code secured} says whether the request has arrived with TLS. */
     static String text(LinkServices services, boolean secured) {
         String site = SiteReport.text(services, services.awaitLease(), secured);
         ClusterView view = services.view().get();
@@ -36,7 +36,7 @@ record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean t
     }
 
     static SwitchReport parse(Server server, String text) throws IOException {
-        Map<String, String> facts = UpstreamServers.facts(text);
+        Map<String, String> facts = UpstreamServers.parseInfo(text);
         String time = facts.getOrDefault("time", "");
         if (!time.matches("\\d{1,15}")) {
             throw new IOException("the answer to CLUSTER FOLLOW SWITCH cannot be read");

@@ -54,26 +54,26 @@ final class Decision {
     }
 
     /**
-     * For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. So the decision stays
-     * only if each server answers that it still refuses them. Without it, the runner acts like one that has missed the decision.
+     * Called by a new runner. Another one, which had missed the decision, may have let the upstream accept writes again. The decision
+     * therefore stays only if each server confirms that it still rejects them. Without it, the runner acts like one that has missed it.
      */
     void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
         int begun = services.term();
         TakeOverDecision found = find(plan);
         if (found != null) {
-            check.barFormerRunners();
+            check.fenceFormerRunners();
         }
-        AtomicBoolean doubted = new AtomicBoolean();
+        AtomicBoolean unconfirmed = new AtomicBoolean();
         Parallel.atEach(found == null ? List.of() : found.refusing(), services.faults(), server -> {
             try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
-                doubted.compareAndSet(false, !upstream.refuses() || !upstream.keepsRefusing());
+                unconfirmed.compareAndSet(false, !upstream.refuses() || !upstream.keepsRefusing());
             } catch (IOException failure) {
                 services.log().notice("The decision to take over is revoked, because " + server + " cannot confirm it: "
                         + failure.getMessage());
-                doubted.set(true);
+                unconfirmed.set(true);
             }
         });
-        if (doubted.get()) {
+        if (unconfirmed.get()) {
             try (RunnerStore store = services.store(plan)) {
                 store.revokeDecision();
             }
@@ -98,7 +98,7 @@ final class Decision {
     private void awaitReplicas(FollowPlan plan) throws IOException {
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
-                // the lease comes second, because the wait also ends when a replica leaves to replace this node
+                // the lease is checked second, because the wait also ends when a replica leaves to replace this node
                 boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
                 // checked last, because a node that stops has no replicas any more for which it would wait
                 if (!isRunner(plan)) {

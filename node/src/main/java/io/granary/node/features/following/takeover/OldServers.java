@@ -13,7 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream of a move-in, from which the cluster takes over once. */
+/** The upstream of a migration into the cluster, from which the cluster takes over once. */
 public final class OldServers implements UpstreamKind, AutoCloseable {
 
     private final LinkServices services;
@@ -31,8 +31,8 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
     }
 
     @Override
-    public Questions questions(FollowPlan plan) {
-        return new OldServerQuestions(plan, services);
+    public Queries queries(FollowPlan plan) {
+        return new OldServerQueries(plan, services);
     }
 
     @Override
@@ -85,8 +85,8 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
     }
 
     /** Why the upstream still refuses writes after a take-over that has failed, or null. */
-    public @Nullable String doubt() {
-        return undoCheck.doubt(services.following().plan());
+    public @Nullable String undoProblem() {
+        return undoCheck.problem(services.following().plan());
     }
 
     @Override

@@ -90,7 +90,7 @@ final class ShardWrites implements AutoCloseable {
                 warnings.add(each.server() + " has no configuration file, so after a take-over it refuses writes only until it restarts");
             }
         }
-        String unpaused = primary.rehearsePause();
+        String unpaused = primary.dryRunPause();
         if (unpaused != null) {
             gaps.add(primary.server() + " does not allow CLIENT PAUSE in a transaction, so it cannot let writes wait (" + unpaused + ")");
         }

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Moves the writes of clients from the upstream to the cluster that follows it:
+ * The cutover, which moves the writes of clients from the upstream to the cluster that follows it:
  *
  * <pre>
  * 1. the upstream lets all writes wait, for a limited time
@@ -31,11 +31,11 @@ import java.util.function.Function;
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
  * between. Then the next runner searches for the decision before it follows the upstream ({@link TakeOverRecovery}). If there is one, and
  * the upstream still refuses writes, it does step 5. Otherwise it lets the upstream accept writes again. Step 4 ends only when this node is
- * surely the owner of the slot and its replicas have the decision. Once a process has begun step 4, it goes back only if an operator stops
+ * the slot's owner with a lease and its replicas have the decision. Once a process has begun step 4, it goes back only if an operator stops
  * the plan.
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
- * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
+ * cluster has taken over ({@code MarkerCleaner}). A replica that had no connection in step 4 does not have it, so the next runner also asks
  * the other nodes ({@link UndoCheck}). For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
  *
  * <p>If step 3 has gaps ({@link ShardWrites}), only the operator can keep clients from writing there, and has to say so.
@@ -75,7 +75,7 @@ final class TakeOver {
      * @param writersStopped whether the operator has said that no client writes to the upstream any more
      */
     String run(FollowPlan plan, List<Link> links, boolean writersStopped) throws IOException {
-        if (!recovery.takeTurn()) {
+        if (!recovery.tryLock()) {
             throw new IOException(TAKEN);
         }
         List<Side> sides = new ArrayList<>();
@@ -92,7 +92,7 @@ final class TakeOver {
             if (!gaps.isEmpty() && !writersStopped) {
                 throw Errors.err(String.join("; ", gaps) + ". Stop the applications that write, and add --writers-stopped");
             }
-            check.barFormerRunners();
+            check.fenceFormerRunners();
             long waitedMs = moveWrites(plan, sides, gaps.isEmpty());
             atEach(sides, side -> side.upstream.conclude());
             return new Json()
@@ -105,7 +105,7 @@ final class TakeOver {
         } finally {
             sides.forEach(side -> side.upstream.close());
             links.forEach(link -> link.keepSlots(false));
-            recovery.endTurn();
+            recovery.unlock();
         }
     }
 
@@ -121,13 +121,13 @@ final class TakeOver {
         }
         boolean full = sides.stream().anyMatch(side -> side.upstream.primary().pausesEverything());
         long begun = services.clock().nanos();
-        long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
+        long deadline = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
         recovery.needed();
         try {
             atEach(sides, side -> side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
-            awaitAll(sides, late);
+            awaitAll(sides, deadline);
             atEach(sides, side -> side.upstream.refuse());
-            awaitAll(sides, late);
+            awaitAll(sides, deadline);
             if (provable) {
                 atEach(sides, side -> side.upstream.proveRefusal());
             }
@@ -170,14 +170,15 @@ final class TakeOver {
         }
     }
 
-    private void awaitAll(List<Side> sides, long lateNanos) throws IOException {
+    private void awaitAll(List<Side> sides, long deadlineNanos) throws IOException {
         requireSlots(sides);
         for (Side side : sides) {
             if (!side.link.follows(side.upstream.primary().id())) {
                 throw new IOException(side.upstream.primary().server()
                         + " has restarted or failed over, and the cluster does not have its data");
             }
-            if (!new Deadline(services.clock(), lateNanos).await(POLL_NANOS, () -> side.link.hasReached(side.upstream.offset()), closed)) {
+            if (!new Deadline(services.clock(), deadlineNanos)
+                    .await(POLL_NANOS, () -> side.link.hasReached(side.upstream.offset()), closed)) {
                 throw new IOException("the last changes of " + side.upstream.primary().server() + " did not arrive in time");
             }
         }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** Completes or undoes a {@link TakeOver} that has failed, also one of an earlier runner. */
 final class TakeOverRecovery {
 
-    private static final long ASK_AGAIN_NANOS = 20_000_000;
-    private static final int ANSWER_MS = 2000;
+    private static final long RETRY_NANOS = 20_000_000;
+    private static final int REPLY_TIMEOUT_MS = 2000;
     private static final String TAKING_OVER = "the cluster is taking over";
 
     private final LinkServices services;
@@ -31,12 +31,12 @@ final class TakeOverRecovery {
     private final BooleanSupplier closed;
 
     /** Held during a take-over, and during a recovery. */
-    private final ReentrantLock turn = new ReentrantLock();
+    private final ReentrantLock lock = new ReentrantLock();
 
     /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
 
-    /** The last reason why {@link #settle} has failed. Guarded by {@link #turn}. */
+    /** The last reason why {@link #settle} has failed. Guarded by {@link #lock}. */
     private String logged = "";
 
     /** @param closed whether this node stops */
@@ -47,28 +47,26 @@ final class TakeOverRecovery {
         this.closed = closed;
     }
 
-    /**
-     * Keeps recoveries and other take-overs away until {@link #endTurn}. Waits a moment for a recovery; returns false if that is too short.
-     */
-    boolean takeTurn() throws IOException {
+    /** Excludes recoveries and other take-overs until {@link #unlock}. Waits briefly for a running recovery; returns false on a timeout. */
+    boolean tryLock() throws IOException {
         try {
-            return turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS);
+            return lock.tryLock(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);
         }
     }
 
-    void endTurn() {
-        turn.unlock();
+    void unlock() {
+        lock.unlock();
     }
 
-    /** A take-over begins to change the upstream. */
+    /** Called when a take-over starts to change the upstream. */
     void needed() {
         clean = null;
     }
 
-    /** A take-over has undone all its changes. */
+    /** Called when a take-over has undone all its changes. */
     void notNeeded(FollowPlan plan) {
         clean = plan;
     }
@@ -78,7 +76,7 @@ final class TakeOverRecovery {
      * to take over, this node completes that.
      */
     @Nullable String reasonToWait(FollowPlan plan) throws IOException {
-        if (!turn.tryLock()) {
+        if (!lock.tryLock()) {
             // a decision must not be revoked while this node completes it
             return TAKING_OVER;
         }
@@ -87,7 +85,7 @@ final class TakeOverRecovery {
             check.forget();
             decision.revokeUnlessConfirmed(plan);
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
         if (decision.isStored(plan)) {
             beginToSettle(plan, List.of());
@@ -106,16 +104,16 @@ final class TakeOverRecovery {
     }
 
     /**
-     * Asks another node whether it would take steps. If it does not, it has either not heard yet that the plan is in force, and does so in
-     * a moment, or the plan has ended there, and this node will learn that soon.
+     * Checks whether another node would accept steps. If not, it either does not know yet that the plan is in force, and learns it in a
+     * moment, or the plan has ended there, and this node will learn that soon.
      */
     private boolean disagrees(NodeView node, FollowPlan plan) {
-        return !Deadline.inMs(services.clock(), ANSWER_MS).await(ASK_AGAIN_NANOS, () -> !hasNoPlan(node, plan), closed);
+        return !Deadline.inMs(services.clock(), REPLY_TIMEOUT_MS).await(RETRY_NANOS, () -> !hasNoPlan(node, plan), closed);
     }
 
     private boolean hasNoPlan(NodeView node, FollowPlan plan) {
         try (NodeConnection connection = services.nodes().open(node)) {
-            connection.order(ANSWER_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
+            connection.order(REPLY_TIMEOUT_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
             return false;
         } catch (NodeConnection.Refusal refusal) {
             return refusal.text().equals(FollowedCommand.NO_PLAN.text());
@@ -137,13 +135,13 @@ final class TakeOverRecovery {
     }
 
     private void beginToSettle(FollowPlan plan, List<List<Server>> upstreams) {
-        if (!turn.isLocked()) {
+        if (!lock.isLocked()) {
             services.threads().startVirtual("follow-end", () -> settle(plan, upstreams));
         }
     }
 
     private void settle(FollowPlan plan, List<List<Server>> upstreams) {
-        if (!turn.tryLock()) {
+        if (!lock.tryLock()) {
             return;
         }
         try {
@@ -174,7 +172,7 @@ final class TakeOverRecovery {
         } catch (RuntimeException | Error fault) {
             services.faults().report("the end of an earlier take-over", fault);
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 

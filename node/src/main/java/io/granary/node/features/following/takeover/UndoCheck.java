@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
  * ({@code PlanChanges}), if there is one.
  *
  * <p>The undo itself may reach the upstream late. So a runner opens its connections there before the check. And a runner that completes a
- * take-over first {@linkplain #barFormerRunners makes later checks fail}, and then {@linkplain UpstreamWrites#keepsRefusing ends the
+ * take-over first {@linkplain #fenceFormerRunners makes later checks fail}, and then {@linkplain UpstreamWrites#keepsRefusing ends the
  * connections}.
  */
 final class UndoCheck {
 
     /** A take-over that an operator repeats waits for the check, so it must be short. */
-    private static final int ANSWER_MS = 700;
+    private static final int REPLY_TIMEOUT_MS = 700;
     private static final int OWNER_MS = 2000;
 
     private final LinkServices services;
-    private volatile @Nullable Doubt doubt;
+    private volatile @Nullable Failure lastFailure;
 
-    private record Doubt(FollowPlan plan, String text) {}
+    private record Failure(FollowPlan plan, String text) {}
 
     UndoCheck(LinkServices services) {
         this.services = services;
@@ -49,21 +49,22 @@ final class UndoCheck {
         Parallel.atEach(others.stream().filter(node -> onlyOwner
                 || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
             try {
-                confirm(node, myself, ANSWER_MS);
+                confirm(node, myself, REPLY_TIMEOUT_MS);
             } catch (IOException failure) {
                 failures.put(node.address(), String.valueOf(failure.getMessage()));
             }
         });
-        Doubt found = failures.entrySet().stream().findFirst().map(first -> new Doubt(plan, "the old server still refuses writes, because "
+        Failure found = failures.entrySet().stream().findFirst()
+                .map(first -> new Failure(plan, "the old server still refuses writes, because "
                 + first.getKey() + " may have taken over (" + first.getValue() + ")")).orElse(null);
-        doubt = found;
+        lastFailure = found;
         if (found != null) {
             throw new IOException(found.text());
         }
     }
 
-    /** Lets another owner of slots confirm this runner. If there is none, former runners ask this node. */
-    void barFormerRunners() throws IOException {
+    /** Has another slot owner confirm this runner, which fences off the earlier ones. If there is none, earlier runners ask this node. */
+    void fenceFormerRunners() throws IOException {
         ClusterView view = services.view().get();
         List<NodeView> owners = view.nodes().stream().filter(node -> node != view.myself() && !view.ownedBy(node).isEmpty()).toList();
         String reason = "they have failed";
@@ -87,13 +88,13 @@ final class UndoCheck {
     }
 
     /** Why the last check for this plan has failed, or null. */
-    @Nullable String doubt(@Nullable FollowPlan plan) {
-        Doubt last = doubt;
+    @Nullable String problem(@Nullable FollowPlan plan) {
+        Failure last = lastFailure;
         return last != null && last.plan().equals(plan) ? last.text() : null;
     }
 
-    /** There is nothing to undo. */
+    /** Called when there is nothing to undo. */
     void forget() {
-        doubt = null;
+        lastFailure = null;
     }
 }

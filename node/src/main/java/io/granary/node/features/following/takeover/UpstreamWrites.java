@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the writes of clients wait at one server of the upstream, and refuses them. Changes settings only, no data. For one thread. */
+/** Pauses and then rejects the writes of clients at one server of the upstream. Changes only settings, no data. Not thread-safe. */
 final class UpstreamWrites implements AutoCloseable {
 
     /**
@@ -58,7 +58,7 @@ final class UpstreamWrites implements AutoCloseable {
         this.server = server;
         connection = services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
         try {
-            facts = UpstreamServers.facts(connection.order("INFO"));
+            facts = UpstreamServers.parseInfo(connection.order("INFO"));
         } catch (IOException e) {
             connection.close();
             throw e;
@@ -90,7 +90,7 @@ final class UpstreamWrites implements AutoCloseable {
         return pauses && version < 602;
     }
 
-    /** The replication ID of the server when it told the end of its log last. */
+    /** The replication ID of the server when it last reported the end of its log. */
     String id() {
         return id;
     }
@@ -104,7 +104,7 @@ final class UpstreamWrites implements AutoCloseable {
         return !facts.getOrDefault("config_file", "").isEmpty();
     }
 
-    /** The slots that the server owned when it told the end of its log last; null if it is no cluster. */
+    /** The slots that the server owned when it last reported the end of its log; null if it is no cluster. */
     @Nullable SlotSet slots() {
         return slots;
     }
@@ -126,12 +126,12 @@ final class UpstreamWrites implements AutoCloseable {
      * @throws NodeConnection.Refusal if the server does not allow the setting
      */
     void prepareRefusal() throws IOException {
-        int present = setting(replicas);
+        int current = setting(replicas);
         boolean counts = setting(lag) > 0;
         // a take-over may run meanwhile, so this tries a setting that it does not change
         String harmless = counts ? lag : "repl-timeout";
         connection.order("CONFIG", "SET", harmless, Integer.toString(setting(harmless)));
-        replicasBefore = counts ? present % NEVER_ENOUGH : 0;
+        replicasBefore = counts ? current % NEVER_ENOUGH : 0;
         refusal.add(new String[] {"CONFIG", "SET", replicas, Integer.toString(NEVER_ENOUGH + replicasBefore)});
         if (!counts) {
             refusal.add(new String[] {"CONFIG", "SET", lag, LAG_SECONDS});
@@ -156,7 +156,7 @@ final class UpstreamWrites implements AutoCloseable {
     }
 
     /** Sends what {@link #pause} sends, with a time of 0. Returns why the server cannot pause, or null. Fails if it has another problem. */
-    @Nullable String rehearsePause() throws IOException {
+    @Nullable String dryRunPause() throws IOException {
         try {
             offsetAfter(List.<String[]>of(pauseRequest(0)));
             return null;
@@ -180,8 +180,8 @@ final class UpstreamWrites implements AutoCloseable {
     // ---- the take-over
 
     /**
-     * Lets the writes of all clients wait, and returns the offset after the last write. A server that answers nothing during the pause also
-     * gets the order to refuse writes afterwards, if it allows this.
+     * Pauses the writes of all clients, and returns the offset after the last write. A server that replies to nothing during the pause is
+     * also configured to reject writes afterwards, if it allows this.
      */
     long pause(int ms) throws IOException {
         List<String[]> requests = new ArrayList<>();
@@ -212,7 +212,7 @@ final class UpstreamWrites implements AutoCloseable {
         for (String[] request : refusal) {
             connection.order(request);
         }
-        if (!"slave".equals(UpstreamServers.facts(connection.order("INFO", "replication")).get("role"))) {
+        if (!"slave".equals(UpstreamServers.parseInfo(connection.order("INFO", "replication")).get("role"))) {
             throw new IOException(server + " has become a primary");
         }
     }
@@ -233,7 +233,7 @@ final class UpstreamWrites implements AutoCloseable {
             }
         }
         slots = clustered ? UpstreamTopology.own(results.get(requests.size()).text()) : null;
-        Map<String, String> replication = UpstreamServers.facts(results.getLast().text());
+        Map<String, String> replication = UpstreamServers.parseInfo(results.getLast().text());
         if (!"master".equals(replication.get("role"))) {
             throw new IOException(server + " is no longer a primary");
         }
@@ -265,8 +265,8 @@ final class UpstreamWrites implements AutoCloseable {
     }
 
     /**
-     * Whether the server refuses writes, and no undo of a former runner is on its way. Ends the connections of all other clients, because
-     * that of a runner looks like theirs.
+     * Whether the server rejects writes, and no undo of an earlier runner is in flight. Closes the connections of all other clients,
+     * because that of a runner looks like theirs.
      */
     boolean keepsRefusing() throws IOException {
         disconnectNormalClients();
@@ -285,7 +285,7 @@ final class UpstreamWrites implements AutoCloseable {
         connection.order("CONFIG", "REWRITE");
     }
 
-    /** Ends the connections of all other clients. Otherwise, workers in BRPOP and subscribers would wait here for ever. */
+    /** Closes the connections of all other clients. Otherwise workers in BRPOP and subscribers would wait here forever. */
     void disconnectClients() throws IOException {
         if (!disconnected) {
             disconnectNormalClients();
@@ -298,7 +298,7 @@ final class UpstreamWrites implements AutoCloseable {
         disconnected = true;
     }
 
-    // ---- the way back
+    // ---- rollback
 
     /** Whether a take-over has made the server refuse writes. */
     boolean refuses() throws IOException {

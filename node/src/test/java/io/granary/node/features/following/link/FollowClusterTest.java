@@ -307,7 +307,7 @@ class FollowClusterTest {
     }
 
     private static String fact(Connection server, String name) {
-        return UpstreamServers.facts(server.ask("INFO").text()).get(name);
+        return UpstreamServers.parseInfo(server.ask("INFO").text()).get(name);
     }
 
     /** Moves the slot with all its keys, unless it has moved already. */

@@ -114,7 +114,7 @@ class FollowThroughFailuresTest {
     }
 
     private static String offset(RedisServer server) {
-        return UpstreamServers.facts(server.ask("INFO", "replication").text()).get("master_repl_offset");
+        return UpstreamServers.parseInfo(server.ask("INFO", "replication").text()).get("master_repl_offset");
     }
 
     private void awaitReached(RedisServer source, EmbeddedCluster cluster) throws IOException {

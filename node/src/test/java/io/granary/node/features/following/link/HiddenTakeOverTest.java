@@ -357,7 +357,7 @@ class HiddenTakeOverTest {
     }
 
     private static String connections(Connection node) {
-        return String.valueOf(UpstreamServers.facts(node.ask("INFO", "stats").text()).get("total_connections_received"));
+        return String.valueOf(UpstreamServers.parseInfo(node.ask("INFO", "stats").text()).get("total_connections_received"));
     }
 
     private static boolean hasTakenOver(EmbeddedNode node) {

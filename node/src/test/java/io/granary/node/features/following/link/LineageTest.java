@@ -26,8 +26,8 @@ class LineageTest {
     }
 
     @Test
-    void aPrimaryMayLackTheLastMinuteOfChangesHoweverLongAgoThatWas(@TempDir Path folder) throws IOException {
-        try (Copy copy = Copy.begin(1, "first", 1000, new Folder(new FileDisk(), folder), "runner", new Signal())) {
+    void aPrimaryMayLackTheLastMinuteOfChangesHoweverLongAgoThatWas(@TempDir Path directory) throws IOException {
+        try (Copy copy = Copy.begin(1, "first", 1000, new Directory(new FileDisk(), directory), "runner", new Signal())) {
             lineage.adopt(copy);
             for (int second = 1; second <= 600; second++) {
                 copy.log().append(ByteBuffer.allocate(second <= 100 ? 1 : 0));

@@ -19,7 +19,7 @@ class LinkReportPartsTest {
     @Test
     void theLagIsTheTimeUntilTheOwnersHaveAChange() {
         Lag lag = new Lag();
-        lag.told(100, ms(0));
+        lag.onUpstreamEnd(100, ms(0));
         lag.measure(100, 100, ms(0));
         lag.measure(200, 100, ms(10));
         assertThat(lag.ms(200, 100, ms(60))).as("the change of 10 ms is open").isEqualTo(50);
@@ -32,13 +32,13 @@ class LinkReportPartsTest {
     void afterABreakTheLagIsTheAgeOfTheLastMomentWhoseChangesTheOwnersHave() {
         Lag lag = new Lag();
         assertThat(lag.ms(100, 100, ms(0))).as("the source has not said where its log ends").isEqualTo(Lag.UNKNOWN);
-        lag.told(100, ms(0));
+        lag.onUpstreamEnd(100, ms(0));
         lag.measure(100, 100, ms(10));
         assertThat(lag.ms(100, 100, ms(60_000))).as("nothing arrives, and the source does not answer").isEqualTo(60_000);
-        lag.told(5000, ms(60_000));
+        lag.onUpstreamEnd(5000, ms(60_000));
         lag.measure(5000, 1000, ms(60_100));
         assertThat(lag.ms(5000, 1000, ms(61_000))).as("the changes of a minute have arrived together").isEqualTo(61_000);
-        lag.told(6000, ms(70_000));
+        lag.onUpstreamEnd(6000, ms(70_000));
         lag.measure(6000, 5000, ms(70_500));
         assertThat(lag.ms(6000, 5000, ms(71_000))).as("the changes up to the end of the break are there").isEqualTo(11_000);
         lag.measure(6000, 6000, ms(72_000));

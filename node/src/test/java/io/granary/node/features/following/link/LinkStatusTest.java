@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class LinkStatusTest {
 
     private static LinkStatus link(String upstream, Phase phase, long lagMs, @Nullable String problem) {
-        return new LinkStatus(upstream, upstream, phase, 0, 0, 0, 0, 0, 0, 0, lagMs, problem, 0, null, false, false, Reserve.UNKNOWN);
+        return new LinkStatus(upstream, upstream, phase, 0, 0, 0, 0, 0, 0, 0, lagMs, problem, 0, null, false, false,
+                BacklogEstimate.UNKNOWN);
     }
 
     @Test

@@ -20,11 +20,11 @@ class ReceivedLogTest {
     private static final int PIECE_BYTES = 40 << 20;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void whatHasArrivedCanBeReadFromEachOffset() throws IOException {
-        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 1000, new Signal())) {
+        try (ReceivedLog log = new ReceivedLog(new Directory(new FileDisk(), directory), 1000, new Signal())) {
             log.append(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}));
             ByteBuffer read = ByteBuffer.allocate(10);
             assertThat(log.read(1002, read)).isEqualTo(2);
@@ -37,7 +37,7 @@ class ReceivedLogTest {
     @Test
     void requestsThatChangeNoDataDoNotMoveTheEndOfTheChanges() throws IOException {
         byte[] change = RequestEncoder.encode("SET", "GETACK", "7::");
-        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 0, new Signal())) {
+        try (ReceivedLog log = new ReceivedLog(new Directory(new FileDisk(), directory), 0, new Signal())) {
             log.append(ByteBuffer.wrap(change));
             log.append(ByteBuffer.allocate(1000).put(RequestEncoder.encode("REPLCONF", "GETACK", "7:" + "a".repeat(40) + ":session"))
                     .put(RequestEncoder.encode("PING")).put(RequestEncoder.encode("REPLCONF", "GETACK", "*")).flip());
@@ -49,7 +49,7 @@ class ReceivedLogTest {
     @Test
     @Tag("system")
     void filesThatAreNoLongerNeededAreDeleted() throws IOException {
-        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 0, new Signal())) {
+        try (ReceivedLog log = new ReceivedLog(new Directory(new FileDisk(), directory), 0, new Signal())) {
             for (int i = 0; i < 4; i++) {
                 log.append(ByteBuffer.allocate(PIECE_BYTES));
             }
@@ -66,7 +66,7 @@ class ReceivedLogTest {
 
     @Test
     void aLogThatWasGivenUpLeavesTheFilesOfTheNextOneAlone() throws IOException {
-        Folder files = new Folder(new FileDisk(), folder);
+        Directory files = new Directory(new FileDisk(), directory);
         ReceivedLog former = new ReceivedLog(files, 0, new Signal());
         former.append(ByteBuffer.wrap(new byte[] {1}));
         former.close();
@@ -80,7 +80,7 @@ class ReceivedLogTest {
     }
 
     private long files() throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.count();
         }
     }

@@ -38,7 +38,7 @@ record SourceNode(TestNode node) implements AutoCloseable {
 
     /** A field of INFO. */
     long number(String name) {
-        return Long.parseLong(UpstreamServers.facts(ask("INFO").text()).get(name));
+        return Long.parseLong(UpstreamServers.parseInfo(ask("INFO").text()).get(name));
     }
 
     void followWith(EmbeddedCluster cluster) {

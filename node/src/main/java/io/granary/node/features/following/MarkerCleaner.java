@@ -17,18 +17,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the markers on this node when the plan has ended and all nodes know this. Before that, another node may have to go on, and needs
- * them: without them it would begin a new copy. The upkeep has a thread of its own as long as there is something to do.
+ * Deletes the markers on this node when the plan has ended and all nodes know that. Until then, another node may have to continue, and
+ * would start a new copy without them. This class runs its own thread while it has work.
  *
- * <p>The active site of a pair keeps them until the pair ends. Their deletion would fill the backlog, from which the other site is about to
- * continue, and the runner still needs its record of the switch.
+ * <p>The active site of a pair keeps the markers until the pair ends. Their deletion would fill the backlog, from which the other site is
+ * about to resume, and the runner still needs its record of the switchover.
  */
-public final class MarkerUpkeep implements AutoCloseable {
+public final class MarkerCleaner implements AutoCloseable {
 
     private static final long PERIOD_MS = 500;
-    /** Markers may still come with slots from a node that has not deleted them. */
+    /** Markers may still arrive with slots from a node that has not deleted them. */
     private static final int QUIET_PASSES = 20;
-    private static final int SCANNED_AT_ONCE = 1000;
+    private static final int SCAN_BATCH = 1000;
     private static final int CLUSTER = -1;
 
     private final Keyspace keyspace;
@@ -38,18 +38,18 @@ public final class MarkerUpkeep implements AutoCloseable {
     private @Nullable Supplier<BackgroundCommands> commands;
     private @Nullable Thread thread;
     private boolean closed;
-    /** The plan that the present pass has found. Only for the thread. */
+    /** The plan that the current pass has found. Only for the thread of this class. */
     private @Nullable FollowPlan sweptPlan;
 
-    /** @param known whether all nodes that can be reached know the plan */
-    MarkerUpkeep(Keyspace keyspace, Supplier<@Nullable FollowPlan> plan, BooleanSupplier known, Faults faults) {
+    /** @param known whether all reachable nodes know the plan */
+    MarkerCleaner(Keyspace keyspace, Supplier<@Nullable FollowPlan> plan, BooleanSupplier known, Faults faults) {
         this.known = known;
         this.faults = faults;
         this.keyspace = keyspace;
         this.plan = plan;
     }
 
-    /** The node has loaded its data. */
+    /** Called when the node has loaded its data. */
     synchronized void start(Supplier<BackgroundCommands> deletions) {
         commands = deletions;
         if (plan.get() != null) {
@@ -57,7 +57,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         }
     }
 
-    /** There is another plan. From any thread. */
+    /** Called when the plan has changed. Thread-safe. */
     synchronized void planned() {
         if (thread == null && commands != null && !closed) {
             Supplier<BackgroundCommands> made = commands;
@@ -69,16 +69,16 @@ public final class MarkerUpkeep implements AutoCloseable {
         try (BackgroundCommands deletions = made.get()) {
             int quiet = 0;
             while (quiet < QUIET_PASSES || !ends()) {
-                FollowPlan present = plan.get();
+                FollowPlan current = plan.get();
                 try {
-                    quiet = present == null || sweep(present, deletions) ? 0 : quiet + 1;
+                    quiet = current == null || sweep(current, deletions) ? 0 : quiet + 1;
                 } catch (HeldLongException _) {
-                    // a script is busy; the next pass goes on
+                    // a script is busy; the next pass continues
                 }
                 Thread.sleep(PERIOD_MS);
             }
         } catch (InterruptedException _) {
-            // the node ends
+            // the node shuts down
         } catch (RuntimeException | Error fault) {
             faults.report("the markers of a followed server", fault);
             forgetThread();
@@ -91,42 +91,45 @@ public final class MarkerUpkeep implements AutoCloseable {
     }
 
     private synchronized boolean ends() {
-        FollowPlan present = plan.get();
-        if (present != null && present.hasEnded()) {
+        FollowPlan current = plan.get();
+        if (current != null && current.hasEnded()) {
             thread = null;
             return true;
         }
         return false;
     }
 
-    /** Whether the pass still knows the plan. The lock of a slot is held, so the answer stays valid: a later plan may need the keys. */
-    private boolean isPresent() {
+    /**
+     * Whether the plan of this pass is still current. The lock of a slot is held, so the result stays valid: a later plan may need the
+     * keys.
+     */
+    private boolean isPlanCurrent() {
         return plan.get() == sweptPlan;
     }
 
-    /** Deletes the keys of plans that have ended. Returns whether there is anything left to do, as there is until the present plan ends. */
-    private boolean sweep(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
-        sweptPlan = present;
-        boolean ended = present.hasEnded();
-        if (ended && (present.isOfPair() || !known.getAsBoolean())) {
+    /** Deletes the keys of plans that have ended. Returns whether work remains, which it does until the current plan ends. */
+    private boolean sweep(FollowPlan current, BackgroundCommands deletions) throws InterruptedException {
+        sweptPlan = current;
+        boolean ended = current.hasEnded();
+        if (ended && (current.isOfPair() || !known.getAsBoolean())) {
             return false;
         }
         long count = 0;
         for (int server = CLUSTER; server < StandaloneDatabases.SERVERS; server++) {
             int first = FollowedCommand.firstDatabase(server);
-            boolean own = !ended && server == present.standaloneServer();
-            if (own && present.phase() == Phase.DISCARDING) {
+            boolean own = !ended && server == current.standaloneServer();
+            if (own && current.phase() == Phase.DISCARDING) {
                 discard(first, deletions);
             }
             count += own ? 0 : markers(first, deletions);
             int home = keyspace.numbers().homeSlot(first);
-            boolean ownHome = !ended && home == FollowPlan.home(present.standaloneServer());
+            boolean ownHome = !ended && home == FollowPlan.home(current.standaloneServer());
             count += server == CLUSTER || ownHome ? 0 : links(keyspace.storeIfPresent(0, home), deletions);
         }
         return !ended || count > 0;
     }
 
-    /** Deletes the markers in a target that begins with a database. Returns how many are left. */
+    /** Deletes the markers in the target that starts at a database. Returns how many are left. */
     private long markers(int first, BackgroundCommands deletions) throws InterruptedException {
         boolean distributed = keyspace.numbers().areDistributed(first);
         int from = keyspace.numbers().homeSlot(first);
@@ -143,7 +146,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         return count;
     }
 
-    /** Whether a store has a key, and keeps it. */
+    /** Deletes a key if the store has it. Returns whether the key remains. */
     private boolean has(SlotStore store, byte[] key, BackgroundCommands deletions) {
         StripeLock lock = keyspace.lock(store.slot());
         lock.lock();
@@ -156,7 +159,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         }
         return !deletions.inSlot(store.slot(), () -> {
             long record = store.find(key);
-            if (record != SlotStore.NONE && isPresent()) {
+            if (record != SlotStore.NONE && isPlanCurrent()) {
                 deletions.delete(store, List.of(record));
             }
         });
@@ -176,7 +179,7 @@ public final class MarkerUpkeep implements AutoCloseable {
             StripeLock lock = keyspace.lock(store.slot());
             lock.lock();
             try {
-                cursor = store.table().scan(cursor, SCANNED_AT_ONCE, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
+                cursor = store.table().scan(cursor, SCAN_BATCH, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
             } finally {
                 lock.unlock();
             }
@@ -184,7 +187,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         return count[0] > 0 && delete(store, ofRunner, deletions) ? 0 : count[0];
     }
 
-    /** Chooses records of one store. */
+    /** Selects records of one store. */
     private interface StoreFilter {
         boolean accepts(long record);
     }
@@ -196,12 +199,12 @@ public final class MarkerUpkeep implements AutoCloseable {
         do {
             ran = deletions.inSlot(store.slot(), () -> {
                 List<Long> found = new ArrayList<>();
-                cursor[0] = store.table().scan(cursor[0], SCANNED_AT_ONCE, record -> {
+                cursor[0] = store.table().scan(cursor[0], SCAN_BATCH, record -> {
                     if (wanted.accepts(record)) {
                         found.add(record);
                     }
                 });
-                if (!found.isEmpty() && isPresent()) {
+                if (!found.isEmpty() && isPlanCurrent()) {
                     deletions.delete(store, found);
                 }
             });
@@ -209,7 +212,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         return ran;
     }
 
-    /** Deletes the copy in a target that begins with a database. */
+    /** Deletes the copy in the target that starts at a database. */
     private void discard(int first, BackgroundCommands deletions) {
         keyspace.numbers().atServer(first).forEach(database -> {
             for (int slot = 0; slot < keyspace.slots(); slot++) {

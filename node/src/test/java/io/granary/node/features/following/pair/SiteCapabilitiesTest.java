@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class OfferTest {
+class SiteCapabilitiesTest {
 
     private static List<String> lacks(String standby, String active) {
-        return Offer.parse(standby).lacks(Offer.parse(active));
+        return SiteCapabilities.parse(standby).lacks(SiteCapabilities.parse(active));
     }
 
     @Test

@@ -1,44 +1,44 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.features.following.link.Place.Stage;
+import io.granary.node.features.following.link.ResumePoint.Stage;
 import io.granary.slots.SlotSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copy with which a link works, and how far the owners have it. Three threads share it, so each change makes a new one.
+ * The copy with which a link works, and the progress of the owners. Three threads share it, so it is immutable.
  *
  * @param confirmed the checkpoint up to which the owners have everything; at first, the beginning of the copy
- * @param complete the slots for which the owners have confirmed this to this runner
- * @param steps what sends the copy; null until its snapshot has arrived
+ * @param complete the slots for which the owners have confirmed that to this runner
+ * @param steps sends the copy; null until its snapshot has arrived
  * @param repetitions how often this link had to copy all keys again before this copy
  * @param repetitionReason why it had to do so the last time, or null
  */
-record PresentCopy(
+record CurrentCopy(
         Copy copy, Checkpoint confirmed, SlotSet complete, @Nullable CopySteps steps, int repetitions, @Nullable String repetitionReason) {
 
     /** The first copy of a link. */
-    PresentCopy(Copy copy, Checkpoint start) {
+    CurrentCopy(Copy copy, Checkpoint start) {
         this(copy, start, SlotSet.EMPTY, null, 0, null);
     }
 
     /** The copy that replaces this one. */
-    PresentCopy next(Copy next, Checkpoint start) {
+    CurrentCopy next(Copy next, Checkpoint start) {
         String failure = copy.failure();
-        return new PresentCopy(next, start, SlotSet.EMPTY, null, repetitions + 1,
+        return new CurrentCopy(next, start, SlotSet.EMPTY, null, repetitions + 1,
                 failure == null ? "the source no longer had the changes since the connection was lost" : failure);
     }
 
-    PresentCopy sentBy(CopySteps sender) {
-        return new PresentCopy(copy, confirmed, complete, sender, repetitions, repetitionReason);
+    CurrentCopy sentBy(CopySteps sender) {
+        return new CurrentCopy(copy, confirmed, complete, sender, repetitions, repetitionReason);
     }
 
-    PresentCopy at(Checkpoint checkpoint) {
-        return new PresentCopy(copy, checkpoint, checkpoint.slots(), steps, repetitions, repetitionReason);
+    CurrentCopy at(Checkpoint checkpoint) {
+        return new CurrentCopy(copy, checkpoint, checkpoint.slots(), steps, repetitions, repetitionReason);
     }
 
     /** The offset of the upstream up to which the owners have everything; -1 as long as they do not have the whole snapshot. */
     long offset() {
-        return confirmed.place().stage() == Stage.LOG ? confirmed.place().offset() : -1;
+        return confirmed.point().stage() == Stage.LOG ? confirmed.point().offset() : -1;
     }
 
     /** Whether the owners could confirm more without further bytes from the upstream. */

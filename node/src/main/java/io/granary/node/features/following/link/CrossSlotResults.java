@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * The results of commands over several slots, beside the state of the link ({@link RunnerStore}). They are stored before any of them is
- * applied. So if such a command has to be repeated after a failure, it has the same result, although its keys may have changed since.
+ * The results of cross-slot commands, stored with the state of the link ({@link RunnerStore}). They are stored before any of them is
+ * applied. A command that is retried after a failure thus has the same result, although its keys may have changed since.
  */
-final class Results {
+final class CrossSlotResults {
 
     private static final String FIELD = "result:";
     private static final int READ_MAX = 500;
@@ -27,12 +27,12 @@ final class Results {
     private final List<String> ofOtherCopies = new ArrayList<>();
 
     /** @param copyNumber the number of the copy */
-    Results(long copyNumber) {
+    CrossSlotResults(long copyNumber) {
         prefix = FIELD + copyNumber + ":";
     }
 
     /** Finds out which results are stored, also those of an earlier runner. */
-    void find(Reading home) throws IOException {
+    void find(ReadConnection home) throws IOException {
         stored.clear();
         ofOtherCopies.clear();
         for (String field : home.fields(FollowPlan.CLUSTER_HOME, key)) {
@@ -54,12 +54,12 @@ final class Results {
         return stored.tailSet(position).stream().limit(READ_MAX).toList();
     }
 
-    /** Asks for a result. The answer is a {@link Reading#string}. */
-    void ask(long position, Reading home) throws IOException {
-        home.askForField(FollowPlan.CLUSTER_HOME, key, prefix + position);
+    /** Requests a result. The reply is a {@link ReadConnection#string}. */
+    void request(long position, ReadConnection home) throws IOException {
+        home.requestField(FollowPlan.CLUSTER_HOME, key, prefix + position);
     }
 
-    /** There is no result at this position. */
+    /** Records that there is no result at this position. */
     void forget(long position) {
         stored.remove(position);
     }

@@ -7,12 +7,12 @@ import io.granary.slots.command.Command;
 import io.granary.slots.packed.NativeBytes;
 import java.util.Set;
 
-/** Divides requests whose keys do not depend on each other: DEL, UNLINK and MSET. */
-final class ManyKeys {
+/** Splits requests whose keys do not depend on each other: DEL, UNLINK and MSET. */
+final class MultiKeySplitter {
 
     private static final Set<String> NAMES = Set.of("DEL", "UNLINK", "MSET", "MSETNX");
 
-    private ManyKeys() {}
+    private MultiKeySplitter() {}
 
     /** Takes the request for one key: the arguments from {@code first} on. */
     interface Part {

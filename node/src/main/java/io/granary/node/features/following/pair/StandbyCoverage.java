@@ -6,7 +6,7 @@ import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.Applied;
 import io.granary.node.features.following.link.Checkpoint;
-import io.granary.node.features.following.link.Place;
+import io.granary.node.features.following.link.ResumePoint;
 import io.granary.node.features.following.link.RunnerStore.CompleteCopy;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -14,11 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a standby has of the other site, according to the markers of its owners.
+ * Which data of the other site a standby has, according to the markers of its owners.
  *
  * @param incomplete the slots that may lack a write from before the time of the loss
  */
-record Holdings(Loss loss, SlotSet incomplete) {
+record StandbyCoverage(Loss loss, SlotSet incomplete) {
 
     /**
      * A slot is complete if it still has the copy that {@link Completeness} has stored, or a later copy that a link has finished. The first
@@ -26,7 +26,7 @@ record Holdings(Loss loss, SlotSet incomplete) {
      *
      * @param complete as {@link Completeness#stored}
      */
-    static Holdings of(@Nullable CompleteCopy complete, List<Applied> links, SlotMarkers markers, ClusterView view) {
+    static StandbyCoverage of(@Nullable CompleteCopy complete, List<Applied> links, SlotMarkers markers, ClusterView view) {
         Checkpoint stored = complete == null ? null : complete.checkpoint();
         SlotSet whole = stored == null ? SlotSet.EMPTY : kept(stored, markers, view);
         SlotSet placed = SlotSet.EMPTY;
@@ -36,11 +36,11 @@ record Holdings(Loss loss, SlotSet incomplete) {
             whole = whole.plus(slots.filter(slot -> stored == null || markers.copyNumber(slot) > stored.copyNumbers()[slot]));
             placed = placed.plus(slots);
             if (!slots.isEmpty()) {
-                Place place = link.checkpoint().place();
-                positions.add(new Loss.Position(link.id(), place.offset(), place.database(), slots));
+                ResumePoint point = link.checkpoint().point();
+                positions.add(new Loss.Position(link.id(), point.offset(), point.database(), slots));
             }
         }
-        return new Holdings(new Loss(complete == null ? 0 : complete.upToMs(), positions), SlotSet.ALL.minus(whole));
+        return new StandbyCoverage(new Loss(complete == null ? 0 : complete.upToMs(), positions), SlotSet.ALL.minus(whole));
     }
 
     /** The slots of a checkpoint that have its copy. An owner that has lost a step may have lost others, in any of its slots. */

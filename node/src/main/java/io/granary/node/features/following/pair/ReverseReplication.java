@@ -32,27 +32,28 @@ import java.util.concurrent.locks.ReentrantLock;
  * would have left, and its runner stores the links as if an earlier runner had brought them to the {@link SwitchPoint}. So the links begin
  * with a partial sync. A slot without a marker is copied, like one that has moved.
  */
-final class WayBack {
+final class ReverseReplication {
 
     private static final int STORED_MS = 1000;
 
     private final LinkServices services;
     private final Following following;
-    private final ReentrantLock turn = new ReentrantLock();
+    private final ReentrantLock lock = new ReentrantLock();
 
-    WayBack(LinkServices services) {
+    ReverseReplication(LinkServices services) {
         this.services = services;
         following = services.following();
     }
 
     /** Lets this site follow, unless it does so already. For the runner. */
     void follow(String id, long epoch, SwitchPoint point) throws IOException {
-        if (!turn.tryLock()) {
+        if (!lock.tryLock()) {
             throw new IOException("this site is still preparing to follow");
         }
         try {
             if (isClosed(id, epoch)) {
-                SlotSet kept = SwitchCommand.askOwners(services, SwitchCommand.request(id, epoch, "KEEP", point.text())).values().stream()
+                SlotSet kept = SwitchCommand.sendToOwners(services, SwitchCommand.request(id, epoch, "KEEP", point.text())).values()
+                        .stream()
                         .filter(slots -> !slots.isEmpty()).map(SlotSet::parse).reduce(SlotSet.EMPTY, SlotSet::plus);
                 storeLinks(point, kept);
                 services.awaitStored(STORED_MS);
@@ -61,7 +62,7 @@ final class WayBack {
                 throw new IOException("this site is not closed in epoch " + epoch);
             }
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 

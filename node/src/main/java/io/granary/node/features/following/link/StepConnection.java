@@ -18,10 +18,10 @@ import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to one owner of slots, which carries steps. One thread sends. It never keeps a step: if the connection fails, the steps come
- * from the journal again.
+ * A connection that carries steps to one slot owner. One thread sends. It buffers no step for a retry: if the connection fails, the steps
+ * are read from the journal again.
  */
-final class Outlet implements AutoCloseable {
+final class StepConnection implements AutoCloseable {
 
     private static final int BATCH_BYTES = 64 * 1024;
     private static final int LINE_BYTES_MAX = 4096;
@@ -34,7 +34,7 @@ final class Outlet implements AutoCloseable {
 
     private final ByteConnection connection;
     private final ByteBufAllocator allocator;
-    private final Signal news;
+    private final Signal wakeup;
     private final RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(bytes, 0, bytes.byteSize()));
     private ByteBuf batch;
     private int database = NO_DATABASE;
@@ -42,54 +42,54 @@ final class Outlet implements AutoCloseable {
     private volatile long done;
     /** A slot of the owner. */
     private int slot;
-    private int questions;
-    private volatile int answers;
+    private int barriersSent;
+    private volatile int barriersReplied;
     private volatile @Nullable StepRefusal refusal;
 
     /**
      * Takes over a connection that has begun a copy.
      *
-     * @param news is raised when steps are done, or the connection fails
+     * @param wakeup is raised when steps are acknowledged, or the connection fails
      */
-    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
+    StepConnection(ByteConnection connection, ByteBufAllocator allocator, Signal wakeup, NodeThreads threads) {
         this.connection = connection;
         this.allocator = allocator;
-        this.news = news;
+        this.wakeup = wakeup;
         batch = allocator.directBuffer(BATCH_BYTES);
         threads.startVirtual("followed-steps", this::listen);
     }
 
     /** Reads the acknowledgements. */
     private void listen() {
-        int answered = 0;
+        int replied = 0;
         try {
             while (true) {
                 String line = connection.line(LINE_BYTES_MAX);
                 if (line.startsWith(":")) {
                     done = Long.parseLong(line.substring(1));
-                    news.raise();
+                    wakeup.raise();
                 } else if (line.startsWith("+")) {
-                    answered++;
-                    answers = answered;
-                    news.raise();
+                    replied++;
+                    barriersReplied = replied;
+                    wakeup.raise();
                 } else if (line.startsWith("-")) {
                     refusal = StepRefusal.of(line.substring(1));
                     break;
                 }
             }
         } catch (IOException | NumberFormatException failure) {
-            refusal = new StepRefusal.Later(connection + ": " + failure.getMessage());
+            refusal = new StepRefusal.Retryable(connection + ": " + failure.getMessage());
         }
-        news.raise();
+        wakeup.raise();
         connection.close();
     }
 
     // ---- steps
 
-    /** Lets the next {@link #clear} keep so many keys. Their hashes follow. */
-    void keep(int ofKeys, long count, NameHash function) throws IOException {
+    /** Makes the next {@link #clear} keep this many keys. Their hashes follow. */
+    void keep(int keySlot, long count, NameHash function) throws IOException {
         write(KEEP);
-        writer.argument(ofKeys);
+        writer.argument(keySlot);
         writer.argument(count);
         writer.argument(function.secret().getMostSignificantBits());
         writer.argument(function.secret().getLeastSignificantBits());
@@ -104,9 +104,9 @@ final class Outlet implements AutoCloseable {
     }
 
     /** Deletes the other keys of a slot, unless that was done for this copy before. */
-    void clear(int ofKeys, long copyNumber) throws IOException {
-        slot = ofKeys;
-        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(ofKeys), Long.toString(copyNumber)));
+    void clear(int keySlot, long copyNumber) throws IOException {
+        slot = keySlot;
+        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(keySlot), Long.toString(copyNumber)));
         sent++;
     }
 
@@ -118,26 +118,26 @@ final class Outlet implements AutoCloseable {
     }
 
     /** Begins a step. The caller appends one unit. */
-    void begin(int ofKeys, int inDatabase, long copyNumber, long previous, long position) throws IOException {
-        begin(STEP, ofKeys, inDatabase, copyNumber);
+    void begin(int keySlot, int inDatabase, long copyNumber, long previous, long position) throws IOException {
+        begin(STEP, keySlot, inDatabase, copyNumber);
         writer.argument(previous);
         writer.argument(position);
     }
 
-    /** Begins a step of a snapshot before its turn. The owner only takes the values that make room. */
-    void beginToShrink(int ofKeys, int inDatabase, long copyNumber, long position) throws IOException {
-        begin(SHRINK, ofKeys, inDatabase, copyNumber);
+    /** Begins an early step of a snapshot. The owner applies only the values that free memory. */
+    void beginToShrink(int keySlot, int inDatabase, long copyNumber, long position) throws IOException {
+        begin(SHRINK, keySlot, inDatabase, copyNumber);
         writer.argument(position);
     }
 
-    private void begin(byte[] request, int ofKeys, int inDatabase, long copyNumber) throws IOException {
-        slot = ofKeys;
+    private void begin(byte[] request, int keySlot, int inDatabase, long copyNumber) throws IOException {
+        slot = keySlot;
         if (inDatabase != database) {
             write(RequestEncoder.encode("SELECT", Integer.toString(inDatabase)));
             database = inDatabase;
         }
         write(request);
-        writer.argument(ofKeys);
+        writer.argument(keySlot);
         writer.argument(copyNumber);
         sent++;
     }
@@ -158,19 +158,19 @@ final class Outlet implements AutoCloseable {
         }
     }
 
-    /** Asks the owner to answer when it has applied all steps so far, without its replicas. */
-    void ask() throws IOException {
+    /** Sends a barrier, to which the owner replies when it has applied all steps so far, without waiting for its replicas. */
+    void sendBarrier() throws IOException {
         write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "READ", Integer.toString(slot)));
         write(RequestEncoder.encode(TYPE, ReservedNames.link(slot)));
-        questions++;
+        barriersSent++;
     }
 
-    /** Whether the owner has answered all questions. */
-    boolean hasAnswered() {
-        return answers == questions;
+    /** Whether the owner has replied to all barriers. */
+    boolean hasReachedBarriers() {
+        return barriersReplied == barriersSent;
     }
 
-    /** The unit has selected another database. */
+    /** Called when the unit has selected another database. */
     void databaseChanged() {
         database = NO_DATABASE;
     }

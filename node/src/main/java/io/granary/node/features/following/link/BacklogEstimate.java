@@ -7,20 +7,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For how long a primary of the upstream keeps the changes that this node does not have: during a break of the line, and during a
- * snapshot. Both follow from its INFO, and from how fast its log has grown in the last ten minutes, or in the last ten seconds if
- * that was faster.
+ * Estimates how long a primary of the upstream retains the changes that this node lacks: during a network outage, and during a snapshot.
+ * Both follow from its INFO, and from the write rate of the last ten minutes, or of the last ten seconds if that was higher.
  */
-public final class Reserve {
+public final class BacklogEstimate {
 
     public static final long UNKNOWN = -1;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int SAMPLES_MAX = 600;
     private static final int RECENT_SAMPLES = 10;
-    /** No longer break is promised. */
+    /** The cap of the estimate. */
     private static final long BREAK_SECONDS_MAX = TimeUnit.DAYS.toSeconds(1);
-    /** TCP needs some time to reach the speed of the line. */
+    /** TCP slow start needs some time to reach the full bandwidth. */
     private static final long SETTLED_NANOS = 3 * SECOND_NANOS;
     private static final long MEGABYTE = 1 << 20;
 
@@ -30,10 +29,10 @@ public final class Reserve {
     private final List<Sample> samples = new ArrayList<>();
     private @Nullable Primary primary;
 
-    /** Notes an answer of the primary. */
-    synchronized void told(Primary answer, long nanos) {
-        primary = answer;
-        long offset = answer.end();
+    /** Records the INFO of the primary. */
+    synchronized void onInfo(Primary info, long nanos) {
+        primary = info;
+        long offset = info.end();
         if (!samples.isEmpty() && offset < samples.getLast().offset()) {
             // another history
             samples.clear();
@@ -56,14 +55,14 @@ public final class Reserve {
         return (double) (last.offset() - first.offset()) * SECOND_NANOS / (last.nanos() - first.nanos());
     }
 
-    /** How long a break may last without a new copy, or {@link #UNKNOWN}. */
+    /** How long an outage may last without a new copy, or {@link #UNKNOWN}. */
     synchronized long breakSeconds() {
         return samples.size() < 2 ? UNKNOWN : (long) Math.min((double) BREAK_SECONDS_MAX, number("repl_backlog_size") / bytesPerSecond());
     }
 
     /**
-     * Says if the primary will end the connection before a snapshot has arrived, because too many changes wait for it. Otherwise returns
-     * null.
+     * Describes why the primary will close the connection before a snapshot has arrived, if too many changes are buffered for it. Otherwise
+     * returns null.
      *
      * @param offset the offset of the snapshot
      * @param elapsedNanos how long the received bytes have taken

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Answers a subcommand of CLUSTER FOLLOW from another thread, or lets the runner answer it. A last word HERE forbids the latter. */
-public final class Answers {
+/** Runs a subcommand of CLUSTER FOLLOW on another thread, or forwards it to the runner. A last argument HERE forbids forwarding. */
+public final class DeferredReplies {
 
     public static final Frame OK = new Frame.SimpleString("OK");
 
@@ -26,12 +26,12 @@ public final class Answers {
 
     private final LinkServices services;
 
-    /** What takes so long that the client has to wait for it. The client gets an IOException as TRYAGAIN. */
+    /** Work that blocks the client. The client gets an IOException as TRYAGAIN. */
     public interface Task {
         Frame run() throws IOException;
     }
 
-    public Answers(LinkServices services) {
+    public DeferredReplies(LinkServices services) {
         this.services = services;
     }
 
@@ -49,7 +49,7 @@ public final class Answers {
         return IntStream.range(from, words(call)).mapToObj(call.request()::toText).toList();
     }
 
-    /** The other node that owns a home slot; null if this node has to answer. */
+    /** The other node that owns a home slot; null if this node must reply itself. */
     public @Nullable NodeView otherRunner(NodeCall call, int standaloneServer) {
         ClusterView view = services.view().get();
         NodeView owner = view.owner(FollowPlan.home(standaloneServer));
@@ -57,34 +57,34 @@ public final class Answers {
     }
 
     /** Runs a task at the runner of a site, which may be this node. */
-    public void atRunner(NodeCall call, int answerMs, Task task) {
+    public void atRunner(NodeCall call, int replyTimeoutMs, Task task) {
         NodeView other = otherRunner(call, -1);
         List<String> words = texts(call, 2);
-        defer(call, answerMs, other == null ? task : () -> ask(other, answerMs, words));
+        defer(call, replyTimeoutMs, other == null ? task : () -> forward(other, replyTimeoutMs, words));
     }
 
-    public Frame ask(NodeView runner, int answerMs, List<String> words) throws IOException {
+    public Frame forward(NodeView runner, int replyTimeoutMs, List<String> words) throws IOException {
         try (NodeConnection connection = services.nodes().open(runner)) {
             List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
             request.addAll(words);
             request.add(HERE);
-            return connection.ask(answerMs, RequestEncoder.encode(request.toArray(String[]::new)));
+            return connection.ask(replyTimeoutMs, RequestEncoder.encode(request.toArray(String[]::new)));
         } catch (IOException failure) {
             throw new IOException("The node that follows the source does not answer: " + failure.getMessage(), failure);
         }
     }
 
     /** Runs a task on a virtual thread of this node. */
-    public void defer(NodeCall call, int answerMs, Task task) {
+    public void defer(NodeCall call, int replyTimeoutMs, Task task) {
         if (call.inTransaction()) {
             throw Errors.err("Command not allowed inside a transaction");
         }
         BlockedClient client = call.session().suspension().block(
-                2L * answerMs, reply -> reply.error("TRYAGAIN The node that follows the source does not answer"));
+                2L * replyTimeoutMs, reply -> reply.error("TRYAGAIN The node that follows the source does not answer"));
         services.threads().startVirtual("follow-answer", () -> {
             try {
                 Frame answer = task.run();
-                client.answer(reply -> pass(answer, reply));
+                client.answer(reply -> writeReply(answer, reply));
             } catch (CommandException refusal) {
                 client.answer(reply -> reply.error(refusal.text()));
             } catch (IOException failure) {
@@ -96,7 +96,7 @@ public final class Answers {
         });
     }
 
-    private static void pass(Frame answer, ReplyWriter reply) {
+    private static void writeReply(Frame answer, ReplyWriter reply) {
         switch (answer) {
             case Frame.Bulk document -> reply.bulk(document.bytes());
             case Frame.IntegerFrame(long number) -> reply.integer(number);

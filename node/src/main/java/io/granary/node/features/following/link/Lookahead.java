@@ -15,20 +15,20 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The next requests of the log, as far as they have arrived, beginning with one whose keys lie in several slots. The runner can calculate
- * the results of all such requests at once, if it has the keys on which they depend. For one thread.
+ * The next requests of the log that have arrived, starting with a cross-slot command. The runner can calculate the results of all such
+ * commands at once, if it has the keys on which they depend. Not thread-safe.
  */
-final class RequestsAhead {
+final class Lookahead {
 
     private static final int BYTES_MAX = 512 * 1024;
     private static final int REQUESTS_MAX = 4000;
     private static final int KEYS_MAX = 200;
 
-    /** Who repeats a request. */
+    /** Which node replays a request. */
     enum Kind {
         /** The owner of the slot of its keys. */
         OWNER,
-        /** Each owner, for its own keys: {@link ManyKeys}. */
+        /** Each owner, for its own keys: {@link MultiKeySplitter}. */
         OWNERS,
         /** The runner. */
         RUNNER
@@ -51,7 +51,7 @@ final class RequestsAhead {
     private final Set<Key> keys = new LinkedHashSet<>();
     private int database;
 
-    RequestsAhead(CommandTable<NodeCall> table, Target target, LeftOut leftOut) {
+    Lookahead(CommandTable<NodeCall> table, Target target, LeftOut leftOut) {
         this.table = table;
         this.target = target;
         this.leftOut = leftOut;
@@ -70,7 +70,7 @@ final class RequestsAhead {
     /**
      * Reads as many requests as possible.
      *
-     * @param first where the first one begins. Its keys lie in several slots
+     * @param first where the first one begins; it is a cross-slot command
      */
     void read(Log log, int first, int selected) {
         requests.clear();
@@ -84,7 +84,7 @@ final class RequestsAhead {
                 break;
             }
             int end = decoder.consumed();
-            if (result == RequestDecoder.Result.COMPLETE && !add(at, Place.position(log.base() + end))) {
+            if (result == RequestDecoder.Result.COMPLETE && !add(at, ResumePoint.position(log.base() + end))) {
                 break;
             }
             at = end;
@@ -108,9 +108,10 @@ final class RequestsAhead {
         if (requests.isEmpty()) {
             requests.add(new Ahead(from, position, database, Kind.RUNNER));
             addKeys(command, 1);
-            return !ManySlots.exceedsSlots(request, command);
+            return !CrossSlotCommands.exceedsSlots(request, command);
         }
-        if (command.group() == Group.SCRIPTING || command.is(CommandFlag.WHOLE_KEYSPACE) || ManySlots.exceedsSlots(request, command)) {
+        if (command.group() == Group.SCRIPTING || command.is(CommandFlag.WHOLE_KEYSPACE)
+                || CrossSlotCommands.exceedsSlots(request, command)) {
             return false;
         }
         if (!command.is(CommandFlag.WRITE)) {
@@ -119,7 +120,8 @@ final class RequestsAhead {
         if (leftOut.hasCommand(request)) {
             return false;
         }
-        Kind kind = target.slotOf(database, request, command) >= 0 ? Kind.OWNER : ManyKeys.divides(command) ? Kind.OWNERS : Kind.RUNNER;
+        Kind kind = target.slotOf(database, request, command) >= 0 ? Kind.OWNER
+                : MultiKeySplitter.divides(command) ? Kind.OWNERS : Kind.RUNNER;
         requests.add(new Ahead(from, position, database, kind));
         if (kind != Kind.OWNERS) {
             // a request with one key depends on no other key. It matters only if another request uses this key
@@ -128,11 +130,11 @@ final class RequestsAhead {
         return keys.size() <= KEYS_MAX;
     }
 
-    /** Adds the keys of the request if there are at least so many. */
-    private void addKeys(Command<NodeCall> command, int least) {
+    /** Adds the keys of the request if there are at least this many. */
+    private void addKeys(Command<NodeCall> command, int minKeys) {
         List<Key> all = new ArrayList<>();
         command.keys(request, (argument, _) -> all.add(new Key(database, ByteBuffer.wrap(request.toBytes(argument)))));
-        if (all.size() >= least) {
+        if (all.size() >= minKeys) {
             keys.addAll(all);
         }
     }

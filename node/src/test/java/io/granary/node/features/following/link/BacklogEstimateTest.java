@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-final class ReserveTest {
+final class BacklogEstimateTest {
 
     private static final long MB = 1 << 20;
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    private final Reserve reserve = new Reserve();
+    private final BacklogEstimate reserve = new BacklogEstimate();
     private long nanos;
     private long offset;
     private long soft;
@@ -23,7 +23,7 @@ final class ReserveTest {
         for (int second = 0; second < seconds; second++) {
             nanos += SECOND;
             offset += bytesPerSecond;
-            reserve.told(new Primary(new Server("eu", 7001), Map.of(
+            reserve.onInfo(new Primary(new Server("eu", 7001), Map.of(
                     "master_repl_offset", Long.toString(offset), "repl_backlog_size", Long.toString(600 * MB),
                     "distant_limit_hard", Long.toString(256 * MB), "distant_limit_soft", Long.toString(soft), "distant_limit_seconds",
                     "60")), nanos);
@@ -38,7 +38,7 @@ final class ReserveTest {
     @Test
     void aBreakMayLastAsLongAsTheWritesOfTheLastTenMinutesNeedToFillTheBacklog() {
         write(1, MB);
-        assertThat(reserve.breakSeconds()).isEqualTo(Reserve.UNKNOWN);
+        assertThat(reserve.breakSeconds()).isEqualTo(BacklogEstimate.UNKNOWN);
         write(10, MB);
         assertThat(reserve.breakSeconds()).isEqualTo(600);
         write(600, 10 * MB);

@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What applications have at the active site, and would miss at the standby. Each runner compares its own {@link Offer} with those of all
- * nodes of the other site. So only the active site sees the other nodes of the standby, and its runner tells what they lack. The last
- * answers count while the other site is silent, because a take-over after a disaster needs them.
+ * The settings that applications have at the active site, and would miss at the standby. Each runner compares its own
+ * {@link SiteCapabilities} with those of all nodes of the other site. Only the active site thus sees the other nodes of the standby, and
+ * its runner reports what they lack. The last replies stay valid while the other site is unreachable, because disaster recovery needs them.
  */
-final class Differences {
+final class ConfigDrift {
 
     private final Following following;
     private final Configuration configuration;
@@ -22,7 +22,7 @@ final class Differences {
     private volatile List<SiteReport> ofNodes = List.of();
     private volatile @Nullable SiteReport ofRunner;
 
-    Differences(LinkServices services, SiteWatch watch) {
+    ConfigDrift(LinkServices services, SiteWatch watch) {
         this.watch = watch;
         following = services.following();
         configuration = services.configuration();
@@ -39,21 +39,21 @@ final class Differences {
         }
     }
 
-    /** What the site lacks that is not active, as {@link Offer#lacks}. Empty unless this node is the runner. */
+    /** What the inactive site lacks, as {@link SiteCapabilities#lacks}. Empty unless this node is the runner. */
     List<String> lacks() {
         Site site = following.site();
         if (site == null || watch.latest() == null) {
             return List.of();
         }
-        Offer own = Offer.of(configuration);
+        SiteCapabilities own = SiteCapabilities.of(configuration);
         Stream<String> found = ofNodes.stream().filter(report -> report.isOf(site)).map(SiteReport::offer)
                 .flatMap(other -> (site.isActive() ? other.lacks(own) : own.lacks(other)).stream());
         SiteReport runner = ofRunner;
-        List<String> told = runner != null && !site.isActive() && site.isIn(runner.pair(), runner.epoch()) ? runner.lacks() : List.of();
-        return Stream.concat(found, told.stream()).distinct().toList();
+        List<String> reported = runner != null && !site.isActive() && site.isIn(runner.pair(), runner.epoch()) ? runner.lacks() : List.of();
+        return Stream.concat(found, reported.stream()).distinct().toList();
     }
 
-    /** The line of a {@link SiteReport} in which the runner of the active site tells what the standby lacks; empty if there is none. */
+    /** The line of a {@link SiteReport} in which the runner of the active site reports what the standby lacks; empty if there is none. */
     String line() {
         Site site = following.site();
         return SiteReport.lacksLine(site != null && site.isActive() ? lacks() : List.of());

@@ -14,11 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A connection to one owner of slots, which reads values. They never lie on the heap. Several questions may be asked before the first
- * answer is read. For one thread.
- */
-final class Reading implements AutoCloseable {
+/** A connection that reads values from one slot owner, into off-heap memory. Requests may be pipelined. Not thread-safe. */
+final class ReadConnection implements AutoCloseable {
 
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PIECE_BYTES = 64 * 1024;
@@ -32,7 +29,7 @@ final class Reading implements AutoCloseable {
     private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
 
     /** @param connection is logged in and has begun a copy */
-    Reading(ByteConnection connection) {
+    ReadConnection(ByteConnection connection) {
         this.connection = connection;
     }
 
@@ -40,7 +37,7 @@ final class Reading implements AutoCloseable {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    private void ask(int slot, int database, byte[][]... requests) throws IOException {
+    private void send(int slot, int database, byte[][]... requests) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(RequestEncoder.encode("SELECT", Integer.toString(database)));
         for (byte[][] request : requests) {
@@ -50,24 +47,24 @@ final class Reading implements AutoCloseable {
         connection.send(out.toByteArray());
     }
 
-    /** Asks for a key. The answers are a {@link #string} as DUMP gives it, and its expiry as a {@link #number}. */
-    void askForKey(int slot, int database, byte[] key) throws IOException {
-        ask(slot, database, new byte[][] {DUMP, key}, new byte[][] {EXPIRY, key});
+    /** Requests a key. The replies are a {@link #string} as DUMP returns it, and its expiry as a {@link #number}. */
+    void requestKey(int slot, int database, byte[] key) throws IOException {
+        send(slot, database, new byte[][] {DUMP, key}, new byte[][] {EXPIRY, key});
     }
 
-    /** Asks for the marker of a slot. The answer is a {@link #string}. */
-    void askForMarker(int slot) throws IOException {
-        ask(slot, 0, new byte[][] {GET, ReservedNames.marker(slot)});
+    /** Requests the marker of a slot. The reply is a {@link #string}. */
+    void requestMarker(int slot) throws IOException {
+        send(slot, 0, new byte[][] {GET, ReservedNames.marker(slot)});
     }
 
-    /** Asks for a field of a hash. The answer is a {@link #string}. */
-    void askForField(int slot, byte[] key, String field) throws IOException {
-        ask(slot, 0, new byte[][] {FIELD, key, bytes(field)});
+    /** Requests a field of a hash. The reply is a {@link #string}. */
+    void requestField(int slot, byte[] key, String field) throws IOException {
+        send(slot, 0, new byte[][] {FIELD, key, bytes(field)});
     }
 
     /** The fields of a hash. */
     List<String> fields(int slot, byte[] key) throws IOException {
-        ask(slot, 0, new byte[][] {FIELDS, key});
+        send(slot, 0, new byte[][] {FIELDS, key});
         long count = length('*');
         List<String> fields = new ArrayList<>();
         for (long i = 0; i < count; i++) {

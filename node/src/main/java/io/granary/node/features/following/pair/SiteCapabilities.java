@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param settings by the names of their directives. A setting that is turned off is left out, so a later version that compares a further
  *     one needs a further line in the {@link SiteReport}
  */
-record Offer(Map<String, String> settings) {
+record SiteCapabilities(Map<String, String> settings) {
 
     private static final String DATABASES = "cluster-databases";
     private static final String SOURCE = "source";
@@ -33,7 +33,7 @@ record Offer(Map<String, String> settings) {
     /** A directive with the values that promise something, the weakest first. */
     private record Scale(String directive, List<String> values) {}
 
-    static Offer of(Configuration configuration) {
+    static SiteCapabilities of(Configuration configuration) {
         Map<String, String> settings = new TreeMap<>();
         Stream<String> scales = Stream.of(List.of(PROMISE), OF_PROMISE, OF_FILES).flatMap(List::stream).map(Scale::directive);
         Stream.concat(scales, Stream.concat(PORTS.stream(), Stream.of(DATABASES)))
@@ -43,7 +43,7 @@ record Offer(Map<String, String> settings) {
         if (!settings.containsKey(APPEND_ONLY)) {
             settings.remove(FSYNC);
         }
-        return new Offer(settings);
+        return new SiteCapabilities(settings);
     }
 
     /** One line, such as {@code appendonly=yes,standalone-port=6379 6380}. */
@@ -52,15 +52,15 @@ record Offer(Map<String, String> settings) {
     }
 
     /** Reads what {@link #text} has written. */
-    static Offer parse(String text) {
+    static SiteCapabilities parse(String text) {
         Map<String, String> settings = new TreeMap<>();
         Stream.of(text.split(",", -1)).map(each -> each.split("=", 2)).filter(parts -> parts.length == 2)
                 .forEach(parts -> settings.put(parts[0], parts[1]));
-        return new Offer(settings);
+        return new SiteCapabilities(settings);
     }
 
     /** What the clients of another node would miss at this one, in the words of a configuration. The numbers of ports may differ. */
-    List<String> lacks(Offer wanted) {
+    List<String> lacks(SiteCapabilities wanted) {
         List<String> lacks = new ArrayList<>(weaker(List.of(PROMISE), wanted));
         if (lacks.isEmpty()) {
             lacks.addAll(weaker(OF_PROMISE, wanted));
@@ -80,7 +80,7 @@ record Offer(Map<String, String> settings) {
         return lacks;
     }
 
-    private List<String> weaker(List<Scale> scales, Offer wanted) {
+    private List<String> weaker(List<Scale> scales, SiteCapabilities wanted) {
         return scales.stream().filter(scale -> rank(scale) < wanted.rank(scale))
                 .map(scale -> scale.directive() + " " + wanted.value(scale.directive())).toList();
     }

@@ -21,31 +21,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the snapshot and the replication log of an upstream as its replica does, and writes them to files as fast as they arrive. If the
- * connection fails, it continues where the log ends. If the upstream no longer has the missing part, a new copy begins, unless
+ * Receives the snapshot and the replication log of an upstream like a replica, and writes them to files as fast as they arrive. If the
+ * connection fails, it resumes with a partial sync. If the upstream no longer has the missing part, a new copy starts, unless
  * {@link Lineage} forbids it.
  */
-final class Intake implements AutoCloseable {
+final class UpstreamReceiver implements AutoCloseable {
 
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PIECE_BYTES = 256 * 1024;
     private static final long RETRY_MS = 1000;
     /**
-     * The port that INFO of the upstream shows. A real one would let Sentinel and clients take this node for a replica, and let the runner
-     * search for the next primary of the upstream at this node.
+     * The port that INFO of the upstream shows. With a real one, Sentinel and clients would mistake this node for a replica, and the runner
+     * would search for the next primary of the upstream at this node.
      */
     private static final int NO_PORT = 0;
     private static final byte[] NEWLINE = {'\n'};
 
-    /** The link, as this thread sees it. */
+    /** The callbacks to the link. */
     interface Listener {
-        /** The upstream has answered PSYNC. */
+        /** Called when the upstream has replied to PSYNC. */
         void connected();
 
         /** Begins a new copy with a snapshot. */
         Copy begin(String id, long offset) throws IOException;
 
-        /** Asks the owners for the offset of the last change that they have of the present copy; 0 if they have none. */
+        /** Queries the owners for the offset of the last change that they have of the current copy; 0 if they have none. */
         long lastChangeAtOwners() throws IOException;
     }
 
@@ -55,34 +55,35 @@ final class Intake implements AutoCloseable {
     private final Listener listener;
     private final UpstreamServers servers;
     private final Lineage lineage;
-    private final Folder folder;
+    private final Directory directory;
     private final Lag lag;
-    private final Reserve reserve = new Reserve();
+    private final BacklogEstimate backlog = new BacklogEstimate();
     private final Thread thread;
     private volatile @Nullable Copy copy;
     private volatile @Nullable ByteConnection connection;
-    /** Whether the upstream has answered PSYNC. Redis begins a snapshot only when a waiting replica has been silent for some seconds. */
-    private volatile boolean greeted;
+    /** Whether the upstream has replied to PSYNC. Redis starts a snapshot only when a waiting replica has been silent for some seconds. */
+    private volatile boolean handshakeDone;
     private volatile boolean streams;
     /** When the latest snapshot began to arrive. */
     private volatile long snapshotNanos;
     private volatile @Nullable String problem;
-    /** How long to wait before the next copy; 0 if the present one continues. */
+    /** How long to wait before the next copy; 0 if the current one continues. */
     private volatile long newCopyWaitMs;
     private volatile String newCopyReason = "";
     private volatile boolean closed;
-    /** Whether the upstream is being asked for its replicas and the end of its log. */
+    /** Whether the upstream is being polled for its replicas and the end of its log. */
     private volatile boolean polling;
 
     /**
-     * @param folder where the copies are
-     * @param lag learns where the log of the upstream ends
+     * @param directory where the copies are stored
+     * @param lag receives the end of the upstream's log
      */
-    Intake(FollowPlan plan, UpstreamKind kind, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder,
+    UpstreamReceiver(FollowPlan plan, UpstreamKind kind, UpstreamServers servers, Lineage lineage, LinkServices services,
+            Directory directory,
             Listener listener, Lag lag) {
         this.lineage = lineage;
         this.lag = lag;
-        this.folder = folder;
+        this.directory = directory;
         this.servers = servers;
         this.plan = plan;
         this.kind = kind;
@@ -134,53 +135,53 @@ final class Intake implements AutoCloseable {
     private void receive() throws IOException {
         Copy known = copy;
         boolean continues = known != null && known.isContinuable();
-        long soughtNanos = services.clock().nanos();
+        long searchNanos = services.clock().nanos();
         Primary primary = servers.find(continues && known != null ? known.id() : null, lineage::accepts);
         if (lineage.needsOwners(primary)) {
             lineage.ownersHave(listener.lastChangeAtOwners());
         }
-        lineage.saw(primary, soughtNanos);
+        lineage.saw(primary, searchNanos);
         lineage.require(primary);
         try (ByteConnection upstream = services.nodes().openBytes(primary.server().address(), plan.tls())) {
-            greeted = false;
+            handshakeDone = false;
             connection = upstream;
             long askedNanos = services.clock().nanos();
             boolean compressed = introduce(upstream);
-            Step answer = greet(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
+            Step answer = psync(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
                     : new Wish(null, -1, false));
-            greeted = true;
+            handshakeDone = true;
             listener.connected();
             try (ReadableByteChannel stream = compressed ? PlainChannel.ofCommands(upstream) : upstream) {
-                Copy present;
+                Copy current;
                 if (answer instanceof Step.FullSync(String id, long offset)) {
                     lineage.admit(primary, id);
-                    present = listener.begin(id, offset);
-                    lag.told(offset, askedNanos);
-                    receiveSnapshot(stream, present);
+                    current = listener.begin(id, offset);
+                    lag.onUpstreamEnd(offset, askedNanos);
+                    receiveSnapshot(stream, current);
                 } else {
-                    present = Objects.requireNonNull(known);
-                    proceed(present, answer);
+                    current = Objects.requireNonNull(known);
+                    proceed(current, answer);
                 }
                 problem = null;
                 streams = true;
-                receiveLog(stream, present);
+                receiveLog(stream, current);
             }
         }
     }
 
-    private void proceed(Copy present, Step answer) throws IOException {
+    private void proceed(Copy current, Step answer) throws IOException {
         if (answer instanceof Step.Continue(String id) && id != null) {
-            if (!present.hasAllSent()) {
+            if (!current.hasAllSent()) {
                 copy = null;
                 throw new IOException("the source has failed over together with the node that followed it: the copy begins again");
             }
-            present.rename(id);
+            current.rename(id);
         }
-        services.log().notice("Following " + name() + " from offset " + present.log().end() + " on");
+        services.log().notice("Following " + name() + " from offset " + current.log().end() + " on");
     }
 
-    /** Speaks as a replica does, up to the answer to PSYNC. */
-    private Step greet(ByteConnection upstream, Wish wish) throws IOException {
+    /** Performs the handshake of a replica, up to the reply to PSYNC. */
+    private Step psync(ByteConnection upstream, Wish wish) throws IOException {
         Handshake handshake = new Handshake(new Introduction(login(), NO_PORT, ""), wish);
         upstream.send(handshake.opening());
         while (true) {
@@ -202,8 +203,8 @@ final class Intake implements AutoCloseable {
     }
 
     /**
-     * Asks a node of Granary not to count this connection as a replica, as for backups. Other servers answer with an error. A standby also
-     * says that it is distant. Returns whether the upstream will compress what it sends.
+     * Asks a Granary node not to count this connection as a replica, as for backups. Other servers reply with an error. A standby also
+     * announces that it is distant. Returns whether the upstream will compress what it sends.
      */
     private boolean introduce(ByteConnection upstream) throws IOException {
         Login login = login();
@@ -223,42 +224,42 @@ final class Intake implements AutoCloseable {
         return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
     }
 
-    private void receiveSnapshot(ReadableByteChannel upstream, Copy present) throws IOException {
-        copy = present;
+    private void receiveSnapshot(ReadableByteChannel upstream, Copy current) throws IOException {
+        copy = current;
         problem = null;
-        services.threads().startVirtual("follow-keys", () -> present.keysTotal(servers.keys()));
-        ReceivedSnapshot snapshot = Objects.requireNonNull(present.snapshot());
+        services.threads().startVirtual("follow-keys", () -> current.keysTotal(servers.keys()));
+        ReceivedSnapshot snapshot = Objects.requireNonNull(current.snapshot());
         String announcement = ReceivedSnapshot.announcement(upstream);
-        services.log().notice("Copying the data of " + name() + " at offset " + present.log().end());
+        services.log().notice("Copying the data of " + name() + " at offset " + current.log().end());
         snapshotNanos = services.clock().nanos();
         snapshot.receive(announcement, upstream, disk());
-        present.snapshotArrived();
+        current.snapshotArrived();
     }
 
-    private void receiveLog(ReadableByteChannel upstream, Copy present) throws IOException {
+    private void receiveLog(ReadableByteChannel upstream, Copy current) throws IOException {
         acknowledge();
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
-        FreeDisk disk = disk();
+        DiskSpaceGuard disk = disk();
         AckRequests ackRequests = new AckRequests();
         while (!closed) {
             disk.await(upstream.read(piece.clear()));
             boolean asked = ackRequests.areIn(piece.flip());
-            present.log().append(piece);
+            current.log().append(piece);
             if (asked) {
                 acknowledge();
             }
         }
     }
 
-    private FreeDisk disk() {
-        return new FreeDisk(folder, () -> closed, reason -> problem = reason);
+    private DiskSpaceGuard disk() {
+        return new DiskSpaceGuard(directory, () -> closed, reason -> problem = reason);
     }
 
     // ---- any thread
 
-    /** Tells the upstream that the connection is alive, and ends a connection that is silent for too long. Called once a second. */
+    /** Sends a keepalive to the upstream, and closes a connection that has been silent for too long. Called once per second. */
     void tick() {
-        if (greeted && !polling) {
+        if (handshakeDone && !polling) {
             polling = true;
             services.threads().startVirtual("follow-servers", this::poll);
         }
@@ -275,15 +276,15 @@ final class Intake implements AutoCloseable {
     }
 
     private void poll() {
-        Copy present = copy;
+        Copy current = copy;
         long askedNanos = services.clock().nanos();
         Primary primary = servers.poll();
         if (primary != null) {
-            reserve.told(primary, askedNanos);
+            backlog.onInfo(primary, askedNanos);
             lineage.saw(primary, askedNanos);
-            if (present != null) {
-                present.earlierRunnersEnded(primary.end());
-                lag.told(primary.end(), askedNanos);
+            if (current != null) {
+                current.earlierRunnersEnded(primary.end());
+                lag.onUpstreamEnd(primary.end(), askedNanos);
             }
         }
         if (servers.isShuttingDown()) {
@@ -294,11 +295,11 @@ final class Intake implements AutoCloseable {
 
     private void acknowledge() {
         ByteConnection open = connection;
-        Copy present = copy;
-        if (open != null && (greeted || open.silentMs() > Handshake.PROBE_AFTER_MS)) {
+        Copy current = copy;
+        if (open != null && (handshakeDone || open.silentMs() > Handshake.PROBE_AFTER_MS)) {
             try {
-                open.send(streams && present != null
-                        ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(present))) : NEWLINE);
+                open.send(streams && current != null
+                        ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(current))) : NEWLINE);
             } catch (IOException _) {
                 // the thread that reads from the connection learns of it as well
             }
@@ -306,21 +307,22 @@ final class Intake implements AutoCloseable {
     }
 
     /**
-     * FAILOVER without TO chooses the first replica that has acknowledged the whole log, and this node cannot be the next primary. So it
-     * keeps one byte back. WAIT does not notice, because its GETACK comes after the write. Only SHUTDOWN waits for the last byte.
+     * FAILOVER without TO chooses the first replica that has acknowledged the whole log, and this node cannot be the next primary. It
+     * therefore acknowledges one byte less. WAIT does not notice, because its GETACK comes after the write. Only SHUTDOWN waits for the
+     * last byte.
      */
-    private long acknowledged(Copy present) {
-        return Math.max(0, present.log().end() - (servers.isShuttingDown() ? 0 : 1));
+    private long acknowledged(Copy current) {
+        return Math.max(0, current.log().end() - (servers.isShuttingDown() ? 0 : 1));
     }
 
-    /** Gives up the present copy. The upstream is asked for a new snapshot after some time. */
+    /** Abandons the current copy, and requests a new snapshot from the upstream after a delay. */
     void renew(long waitMs, String reason) {
         newCopyReason = reason;
         newCopyWaitMs = waitMs;
         disconnect();
     }
 
-    /** Ends the connection. The next one goes to the present primary. */
+    /** Closes the connection. The next one goes to the current primary. */
     void disconnect() {
         ByteConnection open = connection;
         if (open != null) {
@@ -329,7 +331,7 @@ final class Intake implements AutoCloseable {
     }
 
     private String name() {
-        return servers.present().toString();
+        return servers.current().toString();
     }
 
     /** Whether the log of the upstream arrives at this moment. */
@@ -340,15 +342,15 @@ final class Intake implements AutoCloseable {
     /** Why nothing arrives from the upstream, or why the snapshot will not arrive in time; otherwise null. */
     @Nullable String problem() {
         String reason = problem;
-        Copy present = copy;
-        ReceivedSnapshot snapshot = present == null ? null : present.snapshot();
-        return reason != null || present == null || snapshot == null ? reason
-                : reserve.overflow(present.log().end(), snapshot.received(), snapshot.expected(), services.clock().nanos() - snapshotNanos);
+        Copy current = copy;
+        ReceivedSnapshot snapshot = current == null ? null : current.snapshot();
+        return reason != null || current == null || snapshot == null ? reason
+                : backlog.overflow(current.log().end(), snapshot.received(), snapshot.expected(), services.clock().nanos() - snapshotNanos);
     }
 
-    /** As {@link Reserve#breakSeconds}. */
+    /** See {@link BacklogEstimate#breakSeconds}. */
     long breakSeconds() {
-        return reserve.breakSeconds();
+        return backlog.breakSeconds();
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.granary.node.cluster.MadeUpView;
 import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.Applied;
 import io.granary.node.features.following.link.LastSteps;
-import io.granary.node.features.following.link.Place;
+import io.granary.node.features.following.link.ResumePoint;
 import io.granary.node.features.following.link.RunnerStore.CompleteCopy;
 import io.granary.node.features.following.link.SlotCopies;
 import io.granary.slots.Slot;
@@ -23,7 +23,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Which slots count as complete, by the stored checkpoint and the markers. */
-class HoldingsTest {
+class StandbyCoverageTest {
 
     private static final long FIRST_COPY = 100;
     private static final int WRITTEN = 7;
@@ -35,9 +35,9 @@ class HoldingsTest {
     private final SlotMarkers markers = new SlotMarkers();
     private final ClusterView view = oneOwner();
 
-    HoldingsTest() {
+    StandbyCoverageTest() {
         SlotSet.ALL.forEach(slot -> mark(slot, FIRST_COPY, 0));
-        confirm(WRITTEN, FIRST_COPY, Place.position(1000));
+        confirm(WRITTEN, FIRST_COPY, ResumePoint.position(1000));
     }
 
     private static ClusterView oneOwner() {
@@ -65,17 +65,17 @@ class HoldingsTest {
     @Test
     void anOwnerThatHasLostTheEndOfAMovedSlotIsIncomplete() {
         confirm(MOVED, FIRST_COPY + 1, BATCHES);
-        assertThat(Holdings.of(stored(), List.of(), markers, view).incomplete()).isEqualTo(SlotSet.EMPTY);
+        assertThat(StandbyCoverage.of(stored(), List.of(), markers, view).incomplete()).isEqualTo(SlotSet.EMPTY);
         mark(MOVED, FIRST_COPY + 1, BATCHES - 1);
-        assertThat(Holdings.of(stored(), List.of(), markers, view).incomplete()).isEqualTo(SlotSet.ALL);
+        assertThat(StandbyCoverage.of(stored(), List.of(), markers, view).incomplete()).isEqualTo(SlotSet.ALL);
     }
 
     @Test
     void aLaterCopyIsIncompleteUntilALinkHasFinishedIt() {
         CompleteCopy complete = stored();
         confirm(MOVED, FIRST_COPY + 1, BATCHES);
-        assertThat(Holdings.of(complete, List.of(), markers, view).incomplete()).isEqualTo(SlotSet.of(MOVED));
+        assertThat(StandbyCoverage.of(complete, List.of(), markers, view).incomplete()).isEqualTo(SlotSet.of(MOVED));
         Applied link = new Applied("id", stored().checkpoint());
-        assertThat(Holdings.of(complete, List.of(link), markers, view).incomplete()).isEqualTo(SlotSet.EMPTY);
+        assertThat(StandbyCoverage.of(complete, List.of(link), markers, view).incomplete()).isEqualTo(SlotSet.EMPTY);
     }
 }

@@ -2,10 +2,10 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Marker;
-import io.granary.node.features.following.link.RequestsAhead.Ahead;
-import io.granary.node.features.following.link.RequestsAhead.Key;
-import io.granary.node.features.following.link.RequestsAhead.Kind;
-import io.granary.node.features.following.link.RequestsAhead.Log;
+import io.granary.node.features.following.link.Lookahead.Ahead;
+import io.granary.node.features.following.link.Lookahead.Key;
+import io.granary.node.features.following.link.Lookahead.Kind;
+import io.granary.node.features.following.link.Lookahead.Log;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.Slot;
@@ -29,53 +29,53 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats commands of the upstream whose keys lie in several slots, such as RENAME and SUNIONSTORE. No owner can run them.
+ * Replays the cross-slot commands of the upstream, such as RENAME and SUNIONSTORE, which no owner can run.
  *
  * <pre>
  * 1. wait until the owners have all earlier steps
- * 2. read the keys of this command and of the next ones from their owners ({@link RequestsAhead})
- * 3. run these commands, and what changes the keys in between ({@link Scratch})
- * 4. store the results in one place of the cluster ({@link Results})
+ * 2. read the keys of this command and of the next ones from their owners ({@link Lookahead})
+ * 3. run these commands, and what changes the keys in between ({@link ScratchKeyspace})
+ * 4. store the results in one place of the cluster ({@link CrossSlotResults})
  * 5. send each result when its command comes, as a step for each slot
  * </pre>
  *
  * <p>Steps 1 to 4 take some round trips, so they are done for many commands at once.
  *
- * <p>WHY A REPETITION IS RIGHT. The keys are read before any later change, because no later step is sent before step 4 has ended. If a
+ * <p>WHY A RETRY IS SAFE. The keys are read before any later change, because no later step is sent before step 4 has ended. If a
  * command comes again after a failure, its keys may already have changed. So the runner takes the stored result instead. The result is lost
  * if its slot has failed over to a replica that had no connection. Then the markers show that the keys are too new, and a new copy begins.
  */
-final class ManySlots implements AutoCloseable {
+final class CrossSlotCommands implements AutoCloseable {
 
-    private static final int KEYS_AT_ONCE = 50;
-    /** No further result is calculated when there are so many bytes. */
+    private static final int FETCH_BATCH = 50;
+    /** No further result is calculated once the results have this many bytes. */
     private static final long RESULT_BYTES = 8 << 20;
 
     private final CommandTable<NodeCall> table;
     private final Owners owners;
     private final Progress progress;
-    private final Results results;
-    private final Supplier<Scratch> newScratch;
+    private final CrossSlotResults results;
+    private final Supplier<ScratchKeyspace> newScratch;
     private final SlotParts parts;
-    private final RequestsAhead ahead;
+    private final Lookahead ahead;
     private final int home;
     private final RequestDecoder decoder = new RequestDecoder(LogSteps.LIMITS);
     private final Request request = new Request();
     private final NativeBytes value = new NativeBytes();
     /** The stored results that were read, by the position of their command. */
     private final TreeMap<Long, NativeBytes> ready = new TreeMap<>();
-    private @Nullable Scratch scratch;
+    private @Nullable ScratchKeyspace scratch;
 
-    ManySlots(
-            CommandTable<NodeCall> table, Target target, LeftOut leftOut, Owners owners, Progress progress, Results results,
-            Supplier<Scratch> newScratch, SlotParts parts) {
+    CrossSlotCommands(
+            CommandTable<NodeCall> table, Target target, LeftOut leftOut, Owners owners, Progress progress, CrossSlotResults results,
+            Supplier<ScratchKeyspace> newScratch, SlotParts parts) {
         this.table = table;
         this.owners = owners;
         this.progress = progress;
         this.results = results;
         this.newScratch = newScratch;
         this.parts = parts;
-        ahead = new RequestsAhead(table, target, leftOut);
+        ahead = new Lookahead(table, target, leftOut);
         home = target.home();
     }
 
@@ -127,10 +127,10 @@ final class ManySlots implements AutoCloseable {
     private void calculate(Log log, int from, int database, long nowMs) throws IOException, CopyFailure {
         ahead.read(log, from, database);
         owners.awaitApplied();
-        Scratch place = scratch == null ? newScratch.get() : scratch;
-        scratch = place;
-        place.clear();
-        fetch(ahead.keys(), place);
+        ScratchKeyspace keyspace = scratch == null ? newScratch.get() : scratch;
+        scratch = keyspace;
+        keyspace.clear();
+        fetch(ahead.keys(), keyspace);
         List<Ahead> requests = ahead.requests();
         long oldest = progress.oldestPosition();
         long bytes = 0;
@@ -139,52 +139,52 @@ final class ManySlots implements AutoCloseable {
             decoder.decode(log.bytes(), each.from(), log.filled(), request);
             Command<NodeCall> command = table.find(request);
             if (SortPatterns.areIn(request, command)) {
-                fetch(SortPatterns.keys(request, database, place.elements(request, 1, database)), place);
+                fetch(SortPatterns.keys(request, database, keyspace.elements(request, 1, database)), keyspace);
             }
             try {
                 if (each.kind() == Kind.RUNNER) {
-                    NativeBytes result = result(place, command, each.database(), nowMs, i == 0);
+                    NativeBytes result = result(keyspace, command, each.database(), nowMs, i == 0);
                     bytes += result.length();
                     results.store(each.position(), result, oldest, parts);
                 } else {
-                    repeat(place, command, each, nowMs);
+                    repeat(keyspace, command, each, nowMs);
                 }
             } catch (CommandException failure) {
                 if (i == 0) {
                     throw new IOException("'" + command.fullName() + "' of the source cannot be repeated: " + failure.text());
                 }
-                // it comes again as the first one
+                // it is retried as the first one
                 break;
             }
         }
         request.trim();
-        place.clear();
+        keyspace.clear();
         parts.send(requests.getFirst().position() - 1, owners, progress);
         owners.awaitAll();
     }
 
-    private void fetch(Set<Key> keys, Scratch place) throws IOException, CopyFailure {
+    private void fetch(Set<Key> keys, ScratchKeyspace keyspace) throws IOException, CopyFailure {
         List<Key> all = List.copyOf(keys);
-        for (int i = 0; i < all.size(); i += KEYS_AT_ONCE) {
-            fetch(all.subList(i, Math.min(all.size(), i + KEYS_AT_ONCE)), place);
+        for (int i = 0; i < all.size(); i += FETCH_BATCH) {
+            fetch(all.subList(i, Math.min(all.size(), i + FETCH_BATCH)), keyspace);
         }
     }
 
-    private void fetch(List<Key> keys, Scratch place) throws IOException, CopyFailure {
+    private void fetch(List<Key> keys, ScratchKeyspace keyspace) throws IOException, CopyFailure {
         for (Key key : keys) {
             int slot = Slot.of(key.name().array());
-            owners.reading(slot).askForKey(slot, key.database(), key.name().array());
-            owners.reading(slot).askForMarker(slot);
+            owners.reading(slot).requestKey(slot, key.database(), key.name().array());
+            owners.reading(slot).requestMarker(slot);
         }
         long position = ahead.requests().getFirst().position();
         boolean tooNew = false;
         for (Key key : keys) {
             int slot = Slot.of(key.name().array());
-            Reading owner = owners.reading(slot);
+            ReadConnection owner = owners.reading(slot);
             boolean exists = owner.string(value);
             long expiryMs = owner.number();
             if (exists) {
-                place.put(key.database(), key.name().array(), value, expiryMs);
+                keyspace.put(key.database(), key.name().array(), value, expiryMs);
             }
             tooNew |= owner.string(value)
                     && Marker.includes(new String(value.toArray(), StandardCharsets.US_ASCII), progress.copyNumber(slot), position);
@@ -199,11 +199,11 @@ final class ManySlots implements AutoCloseable {
     }
 
     /** Repeats what an owner will also do, as far as it changes the keys that are here. */
-    private void repeat(Scratch place, Command<NodeCall> command, Ahead each, long nowMs) {
+    private void repeat(ScratchKeyspace keyspace, Command<NodeCall> command, Ahead each, long nowMs) {
         if (each.kind() == Kind.OWNERS) {
-            ManyKeys.forEach(request, command, (name, first, count) -> {
+            MultiKeySplitter.forEach(request, command, (name, first, count) -> {
                 if (isHere(each.database(), first)) {
-                    place.run(name, request, first, count, each.database(), nowMs);
+                    keyspace.run(name, request, first, count, each.database(), nowMs);
                 }
             });
             return;
@@ -211,7 +211,7 @@ final class ManySlots implements AutoCloseable {
         boolean[] here = new boolean[1];
         command.keys(request, (argument, _) -> here[0] |= isHere(each.database(), argument));
         if (here[0]) {
-            place.run(request, each.database(), nowMs);
+            keyspace.run(request, each.database(), nowMs);
         }
     }
 
@@ -224,26 +224,26 @@ final class ManySlots implements AutoCloseable {
      *
      * @param everyDatabase whether the command may have changed other databases, too
      */
-    private NativeBytes result(Scratch place, Command<NodeCall> command, int database, long nowMs, boolean everyDatabase) {
+    private NativeBytes result(ScratchKeyspace keyspace, Command<NodeCall> command, int database, long nowMs, boolean everyDatabase) {
         Map<ByteBuffer, Boolean> written = new LinkedHashMap<>();
         command.keys(request, (argument, flags) -> written.merge(
                 ByteBuffer.wrap(request.toBytes(argument)), (flags & KeyFlag.RO.bit()) == 0, Boolean::logicalOr));
         List<byte[]> names = written.keySet().stream().map(ByteBuffer::array).toList();
         boolean[] existed = new boolean[names.size()];
         for (int i = 0; i < existed.length; i++) {
-            existed[i] = place.has(database, names.get(i));
+            existed[i] = keyspace.has(database, names.get(i));
         }
-        place.run(request, database, nowMs);
+        keyspace.run(request, database, nowMs);
         NativeBytes changes = new NativeBytes();
-        if (MovedElement.moves(command) && !(command.name().equals("SMOVE") && place.expires(database, request, 2, 3))) {
+        if (MovedElement.moves(command) && !(command.name().equals("SMOVE") && keyspace.expires(database, request, 2, 3))) {
             Requests.select(changes, database);
-            MovedElement.divide(request, command, place.answer(), changes);
+            MovedElement.divide(request, command, keyspace.lastReply(), changes);
             return changes;
         }
         boolean others = everyDatabase && changesOtherDatabase(request, command);
         for (int i = 0; i < existed.length; i++) {
             if (written.getOrDefault(ByteBuffer.wrap(names.get(i)), false)) {
-                place.append(database, names.get(i), existed[i], others, changes);
+                keyspace.append(database, names.get(i), existed[i], others, changes);
             }
         }
         return changes;
@@ -252,16 +252,16 @@ final class ManySlots implements AutoCloseable {
     /** Reads the stored results from a position on. */
     private void read(long position) throws IOException {
         forget();
-        Reading place = owners.reading(home);
+        ReadConnection homeOwner = owners.reading(home);
         List<Long> positions = new ArrayList<>(results.from(position));
         for (long each : positions) {
-            results.ask(each, place);
+            results.request(each, homeOwner);
         }
         for (long each : positions) {
             NativeBytes result = new NativeBytes();
             ready.put(each, result);
-            // another runner, which still works for a moment, may have stored fewer results before
-            if (!place.string(result)) {
+            // another runner, which is still running for a moment, may have stored fewer results before
+            if (!homeOwner.string(result)) {
                 results.forget(each);
                 ready.remove(each);
                 result.close();
@@ -281,7 +281,7 @@ final class ManySlots implements AutoCloseable {
         int database = 0;
         for (int at = 0; at < end; at = decoder.consumed()) {
             if (decoder.decode(bytes, at, end, request) != RequestDecoder.Result.COMPLETE) {
-                throw new IOException("a stored result is damaged");
+                throw new IOException("a stored result is corrupt");
             }
             if (request.is(0, "SELECT")) {
                 database = (int) IntegerText.parse(request.bytes(), request.offset(1), request.length(1));

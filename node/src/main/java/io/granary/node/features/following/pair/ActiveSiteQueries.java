@@ -11,16 +11,16 @@ import io.granary.node.network.NodeConnection;
 import java.io.IOException;
 import java.util.Map;
 
-/** Asks the nodes of the active site, and makes sure that they belong to it. */
-final class ActiveSiteQuestions implements UpstreamKind.Questions {
+/** Queries the nodes of the active site, and verifies that they belong to it. */
+final class ActiveSiteQueries implements UpstreamKind.Queries {
 
-    private static final int ANSWER_MS = 2000;
+    private static final int REPLY_TIMEOUT_MS = 2000;
 
     private final FollowPlan plan;
     private final LinkServices services;
     private final OtherSite other;
 
-    ActiveSiteQuestions(FollowPlan plan, LinkServices services) {
+    ActiveSiteQueries(FollowPlan plan, LinkServices services) {
         this.plan = plan;
         this.services = services;
         other = new OtherSite(server -> UpstreamServers.open(server, plan, services));
@@ -28,15 +28,15 @@ final class ActiveSiteQuestions implements UpstreamKind.Questions {
 
     @Override
     public Members members(Server server) throws IOException {
-        requireActiveSite(UpstreamServers.facts(other.order(server, "INFO", "following")));
+        requireActiveSite(UpstreamServers.parseInfo(other.order(server, "INFO", "following")));
         return Members.ofSite(other.order(server, "CLUSTER", "NODES"), server);
     }
 
     @Override
     public Map<String, String> identify(Server server) throws IOException {
         try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            Map<String, String> facts = UpstreamServers.facts(
-                    connection.order(ANSWER_MS, "INFO", "persistence", "replication", "following"));
+            Map<String, String> facts = UpstreamServers.parseInfo(
+                    connection.order(REPLY_TIMEOUT_MS, "INFO", "persistence", "replication", "following"));
             requireActiveSite(facts);
             return facts;
         }
@@ -44,10 +44,10 @@ final class ActiveSiteQuestions implements UpstreamKind.Questions {
 
     @Override
     public Map<String, String> poll(Server server) throws IOException {
-        return UpstreamServers.facts(other.order(server, "INFO", "server", "persistence", "replication", "following"));
+        return UpstreamServers.parseInfo(other.order(server, "INFO", "server", "persistence", "replication", "following"));
     }
 
-    /** Fails unless INFO comes from the site that this one follows. During a planned switch, that site has the next epoch already. */
+    /** Fails unless INFO comes from the site that this one follows. During a switchover, that site already has the next epoch. */
     private void requireActiveSite(Map<String, String> facts) throws IOException {
         Site site = services.following().site();
         if (site == null || !site.pair().id().equals(facts.get("site_pair"))) {

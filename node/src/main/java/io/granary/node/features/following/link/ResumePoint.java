@@ -3,14 +3,14 @@ package io.granary.node.features.following.link;
 import io.granary.node.features.following.Marker;
 
 /**
- * A point between two steps of a copy, from which it can continue.
+ * A point between two steps of a copy, from which it can resume.
  *
  * @param stage which part of the copy comes next
  * @param batches the batches of the snapshot before this point
  * @param database the database that the upstream has selected
  * @param offset the offset of the upstream before this point
  */
-public record Place(Stage stage, long batches, int database, long offset) {
+public record ResumePoint(Stage stage, long batches, int database, long offset) {
 
     /** The parts of a copy. */
     enum Stage {
@@ -32,11 +32,11 @@ public record Place(Stage stage, long batches, int database, long offset) {
     }
 
     /** The beginning of a copy. */
-    static Place first(long offset) {
-        return new Place(Stage.CLEAR, 0, 0, offset);
+    static ResumePoint first(long offset) {
+        return new ResumePoint(Stage.CLEAR, 0, 0, offset);
     }
 
-    static Place inLog(long offset, int database) {
-        return new Place(Stage.LOG, 0, database, offset);
+    static ResumePoint inLog(long offset, int database) {
+        return new ResumePoint(Stage.LOG, 0, database, offset);
     }
 }

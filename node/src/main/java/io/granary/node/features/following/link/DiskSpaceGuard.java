@@ -6,28 +6,28 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a part of the disk free for the node's own files. The thread that receives waits until there is room again. */
-final class FreeDisk {
+/** Keeps a part of the disk free for the node's own files. The receiving thread waits until there is free space again. */
+final class DiskSpaceGuard {
 
-    /** The disk is checked each time that so many bytes have arrived. */
+    /** The disk is checked each time this many bytes have arrived. */
     private static final long CHECK_BYTES = 16 << 20;
     private static final long FREE_BYTES_MAX = 1L << 30;
-    private static final int FREE_PARTS = 20;
+    private static final int FREE_DIVISOR = 20;
     private static final long PAUSE_MS = 200;
 
-    private final Folder folder;
+    private final Directory directory;
     private final BooleanSupplier closed;
     private final Consumer<@Nullable String> problem;
     private long left = CHECK_BYTES;
 
     /** @param problem gets the reason of a wait, and null when it has ended */
-    FreeDisk(Folder folder, BooleanSupplier closed, Consumer<@Nullable String> problem) {
-        this.folder = folder;
+    DiskSpaceGuard(Directory directory, BooleanSupplier closed, Consumer<@Nullable String> problem) {
+        this.directory = directory;
         this.closed = closed;
         this.problem = problem;
     }
 
-    /** Notes that so many bytes will be written. Waits if the disk is nearly full. */
+    /** Records that this many bytes will be written. Waits if the disk is nearly full. */
     void await(long bytes) throws IOException {
         left -= bytes;
         if (left > 0) {
@@ -52,7 +52,7 @@ final class FreeDisk {
     }
 
     private boolean isNearlyFull() throws IOException {
-        Disk.Space space = folder.disk().space(folder.path());
-        return space.usableBytes() < Math.min(FREE_BYTES_MAX, space.totalBytes() / FREE_PARTS);
+        Disk.Space space = directory.disk().space(directory.path());
+        return space.usableBytes() < Math.min(FREE_BYTES_MAX, space.totalBytes() / FREE_DIVISOR);
     }
 }

@@ -35,10 +35,9 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 
 /**
- * A small keyspace without slots, in which the runner repeats a command whose keys lie in several slots. It has only the keys of this
- * command. For one thread.
+ * A small keyspace without slots, in which the runner replays a cross-slot command. It has only the keys of that command. Not thread-safe.
  */
-final class Scratch implements AutoCloseable {
+final class ScratchKeyspace implements AutoCloseable {
 
     /** Address space, not memory. */
     private static final long MEMORY_BYTES = 32L << 30;
@@ -57,9 +56,9 @@ final class Scratch implements AutoCloseable {
     private final ReplyWriter reply;
     private final SlotCall call;
     private final Request request = new Request();
-    private final NativeBytes answer = new NativeBytes();
+    private final NativeBytes lastReply = new NativeBytes();
 
-    Scratch(CodecSettings compression, ByteBufAllocator allocator, SplittableRandom random) {
+    ScratchKeyspace(CodecSettings compression, ByteBufAllocator allocator, SplittableRandom random) {
         keyspace = new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), DATABASES, false, 1);
         List<List<? extends Command<? super SlotCall>>> families = new ArrayList<>(DataCommands.FAMILIES);
         families.add(new DumpCommands(compression).table());
@@ -72,7 +71,7 @@ final class Scratch implements AutoCloseable {
 
     /** Runs a request that the upstream has run. Throws its error. */
     void run(Request request, int database, long nowMs) {
-        answer.clear();
+        lastReply.clear();
         Command<SlotCall> command = table.find(request);
         if (command == null) {
             throw table.unknown(request);
@@ -80,7 +79,7 @@ final class Scratch implements AutoCloseable {
         run(command, request, database, nowMs);
     }
 
-    /** Runs a command with some arguments of another one, which lie after each other. */
+    /** Runs a command with some consecutive arguments of another one. */
     void run(String name, Request other, int first, int count, int database, long nowMs) {
         request.begin(other.bytes());
         request.add(other.offset(0), other.length(0));
@@ -100,13 +99,13 @@ final class Scratch implements AutoCloseable {
         } finally {
             call.endUnit();
             keyspace.lock(0).unlock();
-            replies.cut(0, bytes -> answer.append(bytes, 0, bytes.byteSize()));
+            replies.cut(0, bytes -> lastReply.append(bytes, 0, bytes.byteSize()));
         }
     }
 
     /** The reply to the last request. */
-    NativeBytes answer() {
-        return answer;
+    NativeBytes lastReply() {
+        return lastReply;
     }
 
     /** Stores a key as RESTORE does. */
@@ -144,14 +143,14 @@ final class Scratch implements AutoCloseable {
     /** Whether a member of a set has an expiry of its own, which only Granary knows. */
     boolean expires(int database, Request command, int set, int member) {
         try (NativeBytes words = new NativeBytes()) {
-            RequestWriter<RuntimeException> question = Requests.begin(words, "SPEXPIRETIME", 5);
-            question.argument(Requests.argument(command, set));
-            question.argument("MEMBERS");
-            question.argument(1);
-            question.argument(Requests.argument(command, member));
+            RequestWriter<RuntimeException> writer = Requests.begin(words, "SPEXPIRETIME", 5);
+            writer.argument(Requests.argument(command, set));
+            writer.argument("MEMBERS");
+            writer.argument(1);
+            writer.argument(Requests.argument(command, member));
             new RequestDecoder(LogSteps.LIMITS).decode(words.segment(), 0, Math.toIntExact(words.length()), request);
             run(request, database, 0);
-            return !answer.text(NO_EXPIRY.length()).equals(NO_EXPIRY);
+            return !lastReply.text(NO_EXPIRY.length()).equals(NO_EXPIRY);
         }
     }
 
@@ -168,17 +167,17 @@ final class Scratch implements AutoCloseable {
         if (words.isEmpty()) {
             return List.of();
         }
-        try (NativeBytes asked = new NativeBytes()) {
-            RequestWriter<RuntimeException> question = Requests.begin(asked, words.getFirst(), words.size() + 1);
-            question.argument(Requests.argument(other, key));
-            words.stream().skip(1).forEach(question::argument);
-            new RequestDecoder(LogSteps.LIMITS).decode(asked.segment(), 0, Math.toIntExact(asked.length()), request);
+        try (NativeBytes encoded = new NativeBytes()) {
+            RequestWriter<RuntimeException> writer = Requests.begin(encoded, words.getFirst(), words.size() + 1);
+            writer.argument(Requests.argument(other, key));
+            words.stream().skip(1).forEach(writer::argument);
+            new RequestDecoder(LogSteps.LIMITS).decode(encoded.segment(), 0, Math.toIntExact(encoded.length()), request);
             run(request, database, 0);
         }
-        if (answer.length() > ELEMENTS_BYTES_MAX) {
+        if (lastReply.length() > ELEMENTS_BYTES_MAX) {
             throw new IOException("the source sorts more elements by other keys than this node can hold");
         }
-        return Frame.of(answer.toArray()).items().stream().map(element -> ((Frame.Bulk) element).bytes()).toList();
+        return Frame.of(lastReply.toArray()).items().stream().map(element -> ((Frame.Bulk) element).bytes()).toList();
     }
 
     boolean has(int database, byte[] key) {
@@ -221,7 +220,7 @@ final class Scratch implements AutoCloseable {
 
     @Override
     public void close() {
-        answer.close();
+        lastReply.close();
         replies.close();
         keyspace.close();
         memory.close();

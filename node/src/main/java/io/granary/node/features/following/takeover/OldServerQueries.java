@@ -15,18 +15,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the servers of a move-in, with a new connection for each question. */
-record OldServerQuestions(FollowPlan plan, LinkServices services) implements UpstreamKind.Questions {
+/** Queries the old servers of a migration, with a new connection for each query. */
+record OldServerQueries(FollowPlan plan, LinkServices services) implements UpstreamKind.Queries {
 
-    private static final int ANSWER_MS = 2000;
+    private static final int REPLY_TIMEOUT_MS = 2000;
 
     @Override
     public @Nullable Members members(Server server) throws IOException {
         try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
+            if (!connection.order(REPLY_TIMEOUT_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
                 return null;
             }
-            Members members = Members.of(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
+            Members members = Members.of(connection.order(REPLY_TIMEOUT_MS, "CLUSTER", "NODES"), server);
             requireOther(members.shards(), server);
             return members;
         }
@@ -43,17 +43,17 @@ record OldServerQuestions(FollowPlan plan, LinkServices services) implements Ups
     @Override
     public Map<String, String> identify(Server server) throws IOException {
         try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            return UpstreamServers.facts(connection.order(ANSWER_MS, "INFO", "default"));
+            return UpstreamServers.parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", "default"));
         }
     }
 
     @Override
     public Map<String, String> poll(Server server) throws IOException {
         try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            Map<String, String> facts = UpstreamServers.facts(connection.order(ANSWER_MS, "INFO"));
+            Map<String, String> facts = UpstreamServers.parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO"));
             if (UpstreamServers.isPrimary(facts) && "0".equals(facts.get("master_repl_offset"))) {
-                // the runner cannot keep a byte back from an empty log (see Intake). WAIT adds a GETACK to it
-                connection.ask(ANSWER_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
+                // the runner cannot withhold a byte of an empty log (see UpstreamReceiver). WAIT adds a GETACK to it
+                connection.ask(REPLY_TIMEOUT_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
             }
             return facts;
         }
