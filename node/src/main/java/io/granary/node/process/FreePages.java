@@ -21,6 +21,11 @@ final class FreePages {
     /** A multiple of the size of a page on all processors. */
     private static final long ALIGNMENT = 1 << 16;
 
+    private static final long M_TRIM_THRESHOLD = -1;
+    private static final long M_MMAP_THRESHOLD = -3;
+    /** The highest value to which glibc raises its trim threshold. */
+    private static final long TRIM_BYTES_MAX = 64 << 20;
+
     private final @Nullable MethodHandle madvise;
     private final @Nullable MethodHandle memset;
     private final @Nullable MethodHandle mallocTrim;
@@ -29,7 +34,7 @@ final class FreePages {
         boolean linux = System.getProperty("os.name").equals("Linux");
         madvise = linux && heap ? onHeap("madvise") : null;
         memset = linux && heap ? onHeap("memset") : null;
-        mallocTrim = linux ? trim() : null;
+        mallocTrim = linux ? ofGlibc("malloc_trim") : null;
     }
 
     static FreePages ofThisSystem() {
@@ -50,11 +55,11 @@ final class FreePages {
     }
 
     /** Null if the C library is not glibc. The shape is that of all other system calls, because each shape costs the JVM 0.1 s. */
-    private static @Nullable MethodHandle trim() {
+    private static @Nullable MethodHandle ofGlibc(String name) {
         ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
         ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
         Linker linker = Linker.nativeLinker();
-        return linker.defaultLookup().find("malloc_trim").map(function -> linker.downcallHandle(
+        return linker.defaultLookup().find(name).map(function -> linker.downcallHandle(
                 function, FunctionDescriptor.of(word, word, word, word, integer, integer, word))).orElse(null);
     }
 
@@ -75,6 +80,24 @@ final class FreePages {
             }
         } catch (Throwable failure) {
             throw new IllegalStateException("the free pages of the heap could not be given back", failure);
+        }
+    }
+
+    /**
+     * Limits the free memory that the C library keeps at the end of each thread's arena, where {@link #releaseNative} has no effect. By
+     * default, glibc raises this limit to twice the size of the largest freed buffer.
+     */
+    void limitNative(long bytes) {
+        MethodHandle mallopt = mallocTrim == null ? null : ofGlibc("mallopt");
+        if (mallopt == null) {
+            return;
+        }
+        long trimBytes = Math.min(bytes, TRIM_BYTES_MAX);
+        try {
+            long _ = (long) mallopt.invokeExact(M_TRIM_THRESHOLD, trimBytes, 0L, 0, 0, 0L);
+            long _ = (long) mallopt.invokeExact(M_MMAP_THRESHOLD, trimBytes / 2, 0L, 0, 0, 0L);
+        } catch (Throwable failure) {
+            throw new IllegalStateException("the thresholds of the C library could not be set", failure);
         }
     }
 

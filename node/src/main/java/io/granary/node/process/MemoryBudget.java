@@ -194,7 +194,7 @@ public final class MemoryBudget {
 
     private void applyLimit() {
         synchronized (configuration) {
-            ledger.invalidate();
+            ledger.followLimit();
             recount();
             configuration.defineAuto("maxmemory", sizing.automaticBytes());
         }

@@ -93,6 +93,14 @@ public final class MemoryLedger {
         return uncounted != null;
     }
 
+    /** Adapts the measurement and the allocator of the process to a new limit. */
+    void followLimit() {
+        if (meter != null && limit.isSet()) {
+            meter.retainAtMost(limit.keptBytes());
+        }
+        invalidate();
+    }
+
     /** Lets the next read measure the process. */
     public void invalidate() {
         if (uncounted != null) {

@@ -50,6 +50,11 @@ public interface MemoryMeter {
         // not every collector copies its survivors in a pause
     }
 
+    /** Limits the freed native buffers that each thread keeps in spite of {@link #trim}. */
+    default void retainAtMost(long bytes) {
+        // not every system keeps freed buffers
+    }
+
     /** Gives only freed native buffers back. It pauses no other thread. */
     default void trim() {
         // not every system keeps freed buffers

@@ -81,6 +81,11 @@ public final class ProcessMemory implements MemoryMeter {
     }
 
     @Override
+    public void retainAtMost(long bytes) {
+        FreePages.ofLibrary().limitNative(bytes);
+    }
+
+    @Override
     public void trim() {
         FreePages.ofLibrary().releaseNative();
     }
