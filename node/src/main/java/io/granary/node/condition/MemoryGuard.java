@@ -341,6 +341,11 @@ public final class MemoryGuard implements AutoCloseable {
         return bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR && !ceiling.staysClosed();
     }
 
+    /** Whether this node is a cache that could hold so many bytes in the place of other keys. */
+    public boolean mayEvictFor(long bytes) {
+        return isCache() && bytes < lowerLimit();
+    }
+
     /** The lower of {@code maxmemory} and the ceiling; the highest number if there is neither. */
     private long lowerLimit() {
         return Math.min(limit.value() == 0 ? Long.MAX_VALUE : effectiveLimit(), ceiling.bytes());
@@ -367,7 +372,7 @@ public final class MemoryGuard implements AutoCloseable {
     // ---- for claims ----
 
     /** Whether this node evicts keys when it is full. */
-    boolean isCache() {
+    public boolean isCache() {
         return !(condition.replica() && ignoredByReplicas.value()) && evictableBytes() > 0;
     }
 

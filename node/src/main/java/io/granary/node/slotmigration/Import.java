@@ -9,6 +9,7 @@ import io.granary.node.condition.OwnChanges;
 import io.granary.node.dispatch.StreamException;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.StreamSource;
+import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -60,6 +61,7 @@ final class Import implements StreamSource {
     private final Workers handOvers;
     private final MigrationJob job;
     private final ExpectedKeys expected = new ExpectedKeys();
+    private final ImportMemory memory;
     private final RecordImporter arriving;
     private final ImportThrottle throttle;
 
@@ -98,8 +100,9 @@ final class Import implements StreamSource {
         this.workers = workers;
         this.handOvers = handOvers;
         this.job = job;
+        memory = new ImportMemory(services.memory(), services.condition().budget());
         arriving = new RecordImporter(services.keyspace(), services.propagation(), job.slots(),
-                () -> current() && !services.condition().halted(), this::fits,
+                () -> current() && !services.condition().halted(), this::allocate,
                 fault -> services.faults().fatal("slots that arrive", fault));
         throttle = new ImportThrottle(services, settings);
         heardNanos = services.clock().nanos();
@@ -171,7 +174,7 @@ final class Import implements StreamSource {
 
     @Override
     public boolean waits() {
-        return phase == Phase.RECEIVING && (throttle.waits() || services.memory().stallsWrites());
+        return phase == Phase.RECEIVING && (memory.waits() || throttle.waits());
     }
 
     @Override
@@ -182,7 +185,7 @@ final class Import implements StreamSource {
                 phase = Phase.RECEIVING;
             }
         }
-        if (changed && !services.memory().hasRoomFor(0)) {
+        if (changed && !memory.admits(0)) {
             fail(NO_ROOM);
         }
         return phase == Phase.RECEIVING;
@@ -242,7 +245,8 @@ final class Import implements StreamSource {
                 return 0;
             }
             if (request.is(2, "RECORDS")) {
-                if (!fits(request.length(request.count() - 1))) {
+                if (!memory.admits(request.length(request.count() - 1))) {
+                    fail(NO_ROOM);
                     throw StreamException.superseded();
                 }
                 long nowMs = services.clock().unixMs();
@@ -293,18 +297,18 @@ final class Import implements StreamSource {
         throw StreamException.superseded();
     }
 
-    /** Whether so many bytes fit. If not, the migration fails, before this node would evict its own keys for those that arrive. */
-    private boolean fits(long bytes) {
-        boolean fits = services.memory().hasRoomFor(bytes);
-        if (!fits) {
+    private Grant allocate(long bytes) {
+        Grant grant = memory.allocate(bytes);
+        if (grant == Grant.NEVER) {
             fail(NO_ROOM);
         }
-        return fits;
+        return grant;
     }
 
     @Override
     public void ended(String reason) {
         arriving.close();
+        memory.close();
         if (phase == Phase.RECEIVING || phase == Phase.COMPLETE) {
             fail(CONNECTION_LOST + " (" + reason
                     + "). Check CLUSTER GETSLOTMIGRATIONS on the source node for more information.");

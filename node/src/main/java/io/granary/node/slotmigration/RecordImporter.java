@@ -9,6 +9,7 @@ import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;
 import io.granary.node.commands.ValueEffects;
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -30,7 +31,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
+import java.util.function.LongFunction;
 
 /**
  * Stores the {@link PackedRecords} of a slot migration in their slots, and appends them to the replication log for this node's
@@ -48,7 +49,7 @@ final class RecordImporter implements AutoCloseable {
     private final Propagation propagation;
     private final SlotSet slots;
     private final BooleanSupplier wanted;
-    private final LongPredicate fits;
+    private final LongFunction<Grant> memory;
     private final Consumer<Throwable> broken;
     private final Effects effects = new Effects();
     /** Where the next record of the current request begins. */
@@ -56,17 +57,17 @@ final class RecordImporter implements AutoCloseable {
 
     /**
      * @param wanted whether records may still be stored; called with the slot's lock held
-     * @param fits whether the node has room for so many bytes; called with the slot's lock held
+     * @param memory decides on so many further bytes of a string; called with the slot's lock held
      * @param broken called after a bug of Granary that may have left a slot half changed; the slot's lock is held
      */
     RecordImporter(
-            Keyspace keyspace, Propagation propagation, SlotSet slots, BooleanSupplier wanted, LongPredicate fits,
+            Keyspace keyspace, Propagation propagation, SlotSet slots, BooleanSupplier wanted, LongFunction<Grant> memory,
             Consumer<Throwable> broken) {
         this.keyspace = keyspace;
         this.propagation = propagation;
         this.slots = slots;
         this.wanted = wanted;
-        this.fits = fits;
+        this.memory = memory;
         this.broken = broken;
     }
 
@@ -229,8 +230,13 @@ final class RecordImporter implements AutoCloseable {
         if (length <= store.valueLength(record)) {
             return record;
         }
-        if (!fits.test(length - store.valueLength(record))) {
+        Grant grant = memory.apply(length - store.valueLength(record));
+        if (grant == Grant.NEVER) {
             throw StreamException.superseded();
+        }
+        if (grant == Grant.LATER) {
+            // the next piece asks again
+            return record;
         }
         long longer = store.lengthen(record, hash, length);
         repeatRange(store, longer, length - 1L, 1);

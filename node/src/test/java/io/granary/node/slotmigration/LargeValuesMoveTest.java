@@ -260,4 +260,28 @@ class LargeValuesMoveTest {
             assertThat(info(move.target, "evicted_keys")).isZero();
         }
     }
+
+    @Simulated
+    void aFullCacheEvictsForAStringBeforeItAllocatesIt() throws IOException {
+        try (Move move = new Move()) {
+            LargeValue.STRING.create(move.source, key(LargeValue.STRING), VALUE_BYTES);
+            String digest = move.source.cli("DEBUG", "DIGEST-VALUE", key(LargeValue.STRING));
+            long limitBytes = 3L * VALUE_BYTES;
+            move.target.configure("memory-limit", Long.toString(limitBytes));
+            move.target.configure("maxmemory-policy", "allkeys-lru");
+            move.target.configure("maxmemory", Long.toString(limitBytes / 4 * 3));
+            for (int i = 0; i < 10_000 && info(move.target, "evicted_keys") == 0; i++) {
+                assertThat(move.target.cli("SET", "{a}" + i, "x".repeat(30_000))).isEqualTo("OK");
+            }
+            move.begin(move.cluster.node(1));
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
+                assertThat(info(move.target, "memory_limit_used")).isLessThan(limitBytes);
+                return move.state().contains("success") || move.state().contains("failed");
+            });
+            assertThat(move.state()).contains("success");
+            assertThat(move.target.cli("DEBUG", "DIGEST-VALUE", key(LargeValue.STRING))).isEqualTo(digest);
+            String all = move.target.cli("DEBUG", "DIGEST");
+            await().atMost(TIMEOUT).until(() -> move.replica.cli("DEBUG", "DIGEST").equals(all));
+        }
+    }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
@@ -39,7 +40,8 @@ class RecordImporterTest {
     private final LastUse here = new LastUse(EvictionPolicy.ALLKEYS_LRU, keyspace.groups(), 1, NOW_MS);
     private boolean wanted = true;
     private final RecordImporter arriving = new RecordImporter(keyspace, new Propagation(new UnreadLog()),
-            SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted, bytes -> bytes <= ROOM_BYTES, _ -> { });
+            SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted,
+            bytes -> bytes <= ROOM_BYTES ? Grant.NOW : Grant.NEVER, _ -> { });
 
     @AfterEach
     void close() {

@@ -13,6 +13,7 @@ import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.node.spool.TestSpools;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
@@ -163,7 +164,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> Grant.NOW, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, use);
@@ -185,7 +186,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> Grant.NOW, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, use);
@@ -226,7 +227,8 @@ class SlotExportQueueTest {
             assertThat(beginsWithShortNumbers(document(source, "document " + numbers))).isEqualTo(numbers > 1);
         }
         walk();
-        RecordImporter arriving = new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
+        RecordImporter arriving =
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> Grant.NOW, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, use);
@@ -353,7 +355,7 @@ class SlotExportQueueTest {
         }
 
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> Grant.NOW, _ -> { });
         for (Request request : requests()) {
             if (request.is(0, "DEL")) {
                 SlotStore store = target.store(0, slot);

@@ -36,18 +36,6 @@ public final class Demand {
         }
     }
 
-    /** Adds slots that move. They are taken to have the same shares of memory groups as all keys of their source. */
-    public void addSlots(NodeReport source, NodeReport target, long slotBytes) {
-        double share = Math.min(1, (double) slotBytes / Math.max(1, MemoryLimit.dataBytes(source.info())));
-        for (MemoryLimit limit : MemoryLimit.of(source)) {
-            if (limit.group().equals(MemoryLimit.WHOLE_NODE)) {
-                add(target.address(), slotBytes);
-            } else if (!limit.clusterWide()) {
-                add(target.address(), limit.group(), (long) (share * limit.usedBytes()));
-            }
-        }
-    }
-
     /**
      * Adds the keys of a server, which are taken to be spread evenly over the slots.
      *

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * tell nothing. The command therefore asks three times:
  *
  * <ol>
- *   <li>before its first step, with an estimate of all keys: {@link #requireRoom}, or {@link #requireRoomForSlots};
+ *   <li>before its first step, with an estimate of all keys: {@link #requireRoom};
  *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing:
  *       {@link #fitting};
  *   <li>at its end: {@link #evictions}.
@@ -192,11 +192,6 @@ public final class MemoryCheck {
         return Math.max(0, mayBePresent ? limit.limitBytes() : limit.bytesUntilLimit());
     }
 
-    /** Requires that slots leave some room at their targets, because their clients come with them. */
-    public void requireRoomForSlots(Demand all) throws IOException {
-        requireRoom(all, limit -> Math.max(0, limit.bytesUntilFull()));
-    }
-
     private void requireRoom(Demand all, ToDoubleFunction<MemoryLimit> roomBytes) throws IOException {
         List<String> lacks = new ArrayList<>();
         for (NodeReport primary : cluster.primaries()) {
@@ -306,7 +301,7 @@ public final class MemoryCheck {
     }
 
     /** Requires that a target has evicted no keys so far. Returns its present limits. */
-    public List<MemoryLimit> requireNoEvictions(Address target, Connection connection) throws IOException {
+    private List<MemoryLimit> requireNoEvictions(Address target, Connection connection) throws IOException {
         List<MemoryLimit> now = MemoryLimit.of(target, InfoText.parse(connection.text("INFO")));
         requireNone(evictions(now), NO_ROOM + CONTINUES);
         return now;

@@ -57,6 +57,25 @@ public record MemoryLimit(
         return of(node.address(), node.info());
     }
 
+    /** The eviction policy of a memory group or of {@link #WHOLE_NODE}; empty if the node has no such group. */
+    static String policy(InfoText info, String group) {
+        return group.equals(WHOLE_NODE) ? info.text("maxmemory_policy") : info.parts(GROUP_FIELD + group).text("policy");
+    }
+
+    /** Whether a node has a {@code maxmemory}, or a memory group with a limit. */
+    public static boolean isLimited(NodeReport node) {
+        return of(node).stream().anyMatch(limit -> limit.limitBytes > 0);
+    }
+
+    /** Whether a node has a limit at which it evicts keys. */
+    public static boolean isCache(NodeReport node) {
+        return node.maxMemory() > 0 && of(node).getFirst().evicts;
+    }
+
+    boolean isOfNode() {
+        return group.equals(WHOLE_NODE);
+    }
+
     /** The bytes that count towards {@code maxmemory}. Unlike Redis, Granary does not count the backlog. */
     static long usedBytes(InfoText info) {
         long backlog = info.text("granary_version").isEmpty() ? 0 : Math.max(0, info.number("mem_replication_backlog"));
@@ -92,8 +111,11 @@ public record MemoryLimit(
 
     /** This limit at a node that has freed some bytes outside its memory groups. */
     MemoryLimit without(long bytes) {
-        long freed = group.equals(WHOLE_NODE) ? bytes : 0;
-        return new MemoryLimit(node, group, usedBytes - freed, limitBytes, evicts, evictedKeys, clusterWide);
+        return isOfNode() ? withUsage(usedBytes - bytes) : this;
+    }
+
+    MemoryLimit withUsage(long bytes) {
+        return new MemoryLimit(node, group, bytes, limitBytes, evicts, evictedKeys, clusterWide);
     }
 
     /** The limit with the same name among those of a node. */
@@ -137,12 +159,12 @@ public record MemoryLimit(
     }
 
     private String name() {
-        return group.equals(WHOLE_NODE) ? "its maxmemory" : "the limit of its memory group " + group;
+        return isOfNode() ? "its maxmemory" : "the limit of its memory group " + group;
     }
 
     private String advice(long neededBytes, Survey cluster) {
         long megabytes = (long) Math.ceil(Math.max(neededBytes / FULL / FULL, limitBytes * RAISE_MIN) / MB);
-        if (!group.equals(WHOLE_NODE)) {
+        if (!isOfNode()) {
             return "Raise it in memory-group to " + megabytes + "mb for this node";
         }
         String raise = "CONFIG SET maxmemory " + megabytes + "mb --only-node " + node;

@@ -1,13 +1,14 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
-import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.KeysRejectedException;
-import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Rehearsals;
+import io.granary.tools.cluster.ShardGrowth;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
@@ -23,6 +24,8 @@ import io.granary.tools.plan.Plan;
 import io.granary.tools.plan.PlanFile;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -93,22 +96,33 @@ final class PlanVerb {
         }
     }
 
-    /** Requires that each target has room for the keys that it gets. Keys that it gives away do not count, because they may leave later. */
+    /**
+     * Requires that each target can hold the keys that it gets, if need be by evicting others. Keys that it gives away do not count,
+     * because they may leave later.
+     */
     void requireRoom(Survey survey, Plan plan) throws IOException {
-        MemoryCheck memory = memoryCheck(survey, plan);
-        if (memory.applies()) {
-            SlotCosts bytes = census(survey, plan, Measure.MEMORY);
-            Demand demand = memory.newDemand();
-            for (Move move : plan.moves()) {
-                demand.addSlots(survey.find(move.source()).orElseThrow(), survey.find(move.target()).orElseThrow(),
-                        bytes.sum(move.ranges()));
-            }
-            memory.requireRoomForSlots(demand);
+        List<NodeReport> limited = targets(survey, plan).stream().filter(MemoryLimit::isLimited).toList();
+        if (limited.isEmpty()) {
+            return;
         }
-    }
-
-    private MemoryCheck memoryCheck(Survey survey, Plan plan) throws IOException {
-        return MemoryCheck.of(survey, targets(survey, plan), options.access(), "Give these nodes fewer slots, or raise their limits");
+        SlotCosts bytes = census(survey, plan, Measure.MEMORY);
+        List<String> lacks = new ArrayList<>();
+        List<NodeReport> evicting = new ArrayList<>();
+        for (NodeReport target : limited) {
+            Map<NodeReport, SlotSet> arriving = new HashMap<>();
+            plan.moves().stream().filter(move -> move.target().equals(target.id()))
+                    .forEach(move -> arriving.merge(survey.find(move.source()).orElseThrow(), SlotSet.of(move.ranges()), SlotSet::plus));
+            ShardGrowth growth = new ShardGrowth(target, arriving, bytes::of);
+            growth.lack(target, survey).ifPresent(lacks::add);
+            if (growth.overfills(target)) {
+                evicting.add(target);
+            }
+        }
+        if (!lacks.isEmpty()) {
+            throw new IOException("the keys do not fit into the memory of their targets; nothing was changed. "
+                    + "Give these nodes fewer slots, or raise their limits\n" + String.join("\n", lacks));
+        }
+        evicting.forEach(target -> screen.warn("granary: " + target.address() + " will evict keys for the slots that it gets"));
     }
 
     private static List<NodeReport> targets(Survey survey, Plan plan) {
@@ -195,7 +209,6 @@ final class PlanVerb {
     private Map<String, Object> move(Survey survey, Plan plan) throws IOException {
         new Rehearsals(targets(survey, plan)).await(options.access(), screen::say);
         PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, census(survey, plan, Measure.KEYS));
-        MemoryCheck memory = memoryCheck(survey, plan);
         double seconds;
         try (ProgressLine line = new ProgressLine(screen, () -> work(run.progress()), GO_ON)) {
             run.run();
@@ -207,7 +220,6 @@ final class PlanVerb {
         }
         screen.say(String.format(Locale.ROOT, "%s: %,d slots with %,d keys in %.1f s", screen.good("Moved"),
                 plan.slotCount(), run.progress().keys(), seconds));
-        memory.requireNoEvictions();
         Map<String, Object> done = new LinkedHashMap<>();
         done.put("slots", plan.slotCount());
         done.put("keys", run.progress().keys());

@@ -6,7 +6,6 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Databases;
-import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
 import io.granary.tools.cluster.Survey;
@@ -55,10 +54,9 @@ final class KeyByKey implements Way {
         boolean ours = source.isGranary() || target.isGranary();
         Queue<List<Integer>> handfuls = handfuls(slots, ours ? SLOTS_AT_ONCE_OF_OURS : SLOTS_AT_ONCE);
         int lanes = Math.min(ours ? LANES_OF_OURS : LANES, handfuls.size());
-        MemoryCheck memory = MemoryCheck.of(survey, List.of(target), access, "Raise its limit");
         List<Together.Task> tasks = new ArrayList<>();
         for (int i = 0; i < lanes; i++) {
-            tasks.add(() -> runLane(source, target, handfuls, memory));
+            tasks.add(() -> runLane(source, target, handfuls));
         }
         Together.run(tasks, stop);
     }
@@ -74,10 +72,9 @@ final class KeyByKey implements Way {
         return new ConcurrentLinkedQueue<>(Lists.partition(Ints.asList(slots.toArray()), size));
     }
 
-    private void runLane(NodeReport source, NodeReport target, Queue<List<Integer>> handfuls, MemoryCheck memory) throws IOException {
+    private void runLane(NodeReport source, NodeReport target, Queue<List<Integer>> handfuls) throws IOException {
         try (Lane lane = new Lane(access, style, source, target, survey)) {
             for (List<Integer> some = handfuls.poll(); some != null && !stop.isSet(); some = handfuls.poll()) {
-                lane.requireNoEvictions(memory);
                 lane.move(some);
                 progress.moved(some.size(), some.stream().mapToLong(keys::of).sum());
             }

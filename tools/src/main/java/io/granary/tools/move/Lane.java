@@ -9,7 +9,6 @@ import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Links;
-import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.OwnerMessages;
 import io.granary.tools.cluster.SlotMove;
@@ -51,13 +50,6 @@ final class Lane implements AutoCloseable {
                 links, survey, new SlotMove.Style(style.timeoutMs(), style.pipeline(), style.replace()));
         this.toSource = Connection.open(source.address(), access);
         this.toTarget = Connection.open(target.address(), access);
-    }
-
-    /** A target that clients have filled meanwhile would evict a key for each one that arrives. */
-    void requireNoEvictions(MemoryCheck memory) throws IOException {
-        if (memory.appliesTo(target.address())) {
-            memory.requireNoEvictions(target.address(), toTarget);
-        }
     }
 
     /** Moves slots of the source. Some of them may already be MIGRATING or IMPORTING. */

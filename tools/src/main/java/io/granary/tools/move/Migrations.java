@@ -6,6 +6,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
 import io.granary.tools.cluster.Survey;
@@ -27,6 +28,8 @@ import java.util.stream.Collectors;
 final class Migrations implements Way {
 
     private static final int KEYS_AT_ONCE = 250_000;
+    /** A cache cannot evict the keys of a running migration, so they take at most this fraction of its limit. */
+    private static final int CACHE_DIVISOR = 16;
     private static final int TRIES = 3;
     private static final int LEAST_WAIT_MS = 5;
     private static final int MOST_WAIT_MS = 20;
@@ -61,18 +64,25 @@ final class Migrations implements Way {
     @Override
     public void move(NodeReport source, NodeReport target, SlotSet slots) throws IOException {
         try (Connection connection = Connection.open(source.address(), access)) {
-            for (SlotSet part : parts(slots)) {
+            for (SlotSet part : parts(slots, keysAtOnce(source, target))) {
                 migrate(connection, target, part);
             }
         }
     }
 
+    private static long keysAtOnce(NodeReport source, NodeReport target) {
+        long keyBytes = Math.max(1, MemoryLimit.dataBytes(source.info()) / Math.max(1, source.keys()));
+        // rounded, so that two runs of the same plan split it alike
+        return MemoryLimit.isCache(target) ? Math.clamp(Long.highestOneBit(target.maxMemory() / CACHE_DIVISOR / keyBytes), 1, KEYS_AT_ONCE)
+                : KEYS_AT_ONCE;
+    }
+
     /** Splits the slots into parts with a limited number of keys each. */
-    private List<SlotSet> parts(SlotSet slots) {
+    private List<SlotSet> parts(SlotSet slots, long keysMax) {
         List<BitSet> parts = new ArrayList<>();
         long inLast = 0;
         for (int slot = slots.next(0); slot >= 0; slot = slots.next(slot + 1)) {
-            if (parts.isEmpty() || inLast + keys.of(slot) > KEYS_AT_ONCE) {
+            if (parts.isEmpty() || (keys.of(slot) > 0 && inLast + keys.of(slot) > keysMax)) {
                 parts.add(new BitSet());
                 inLast = 0;
             }

@@ -133,16 +133,16 @@ final class Preflight {
         }
         SlotCosts bytes = new SlotCensus(links.access(), _ -> { }).take(cluster.owners(), Measure.MEMORY);
         for (String target : plan.targets()) {
-            Map<NodeReport, Long> arriving = new HashMap<>();
+            Map<NodeReport, SlotSet> arriving = new HashMap<>();
             SlotSet own = end.member(target).slots();
             for (Move move : plan.moves()) {
                 if (move.target().equals(target)) {
                     SlotSet slots = SlotSet.of(move.ranges());
-                    arriving.put(currentOwner(slots).orElseThrow(), bytes.sum(slots));
+                    arriving.put(currentOwner(slots).orElseThrow(), slots);
                     own = own.minus(slots);
                 }
             }
-            ShardGrowth growth = new ShardGrowth(currentOwner(own).orElse(null), arriving);
+            ShardGrowth growth = new ShardGrowth(currentOwner(own).orElse(null), arriving, bytes::of);
             for (Member node : end.shard(target)) {
                 refuse(growth.lack(roster.node(node.id()), cluster).map(lack -> "the data would not fit: " + lack));
             }

@@ -262,7 +262,7 @@ class FullTargetTest extends EmbeddedStories {
     void slotsDoNotMoveIntoAFullMemoryGroup() throws IOException {
         String any = startCache(2, "0");
         for (int node = 0; node < 2; node++) {
-            tell(node, "CONFIG", "SET", "memory-group", "tagged pattern {* limit 10mb");
+            tell(node, "CONFIG", "SET", "memory-group", "tagged pattern {* limit 10mb policy noeviction");
         }
         fill(cluster.node(0), "{06S}");   // slot 0
         fill(cluster.node(1), "{a}");

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,16 +19,17 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Slots should move into a cache that has no room for their keys. */
+/** Slots should move into a node that has no free memory for their keys. */
 class SmallTargetTest extends EmbeddedStories {
 
     private static final int KEYS = 60;
     private static final int VALUE_BYTES = 100_000;
+    private static final long CACHE_BYTES = 4 << 20;
     private static final int TIMEOUT_MS = 60_000;
 
     @Test
-    void noKeyIsEvictedAndTheReasonIsTold(@TempDir Path folder) throws IOException {
-        cluster = EmbeddedCluster.start(2, "--maxmemory-policy", "allkeys-lru");
+    void permanentKeysThatDoNotFitAreRefusedWithTheReason(@TempDir Path folder) throws IOException {
+        cluster = EmbeddedCluster.start(2, "--maxmemory-policy", "volatile-lru");
         String source = cluster.node(0).address();
         for (int key = 0; key < KEYS; key++) {
             tell(0, "SET", "{06S}" + key, "x".repeat(VALUE_BYTES));   // slot 0
@@ -53,6 +57,44 @@ class SmallTargetTest extends EmbeddedStories {
         Run.following(refusal);
         Run.expecting(0, "apply", plan);
         assertThat(tell(1, "DBSIZE")).isEqualTo(Integer.toString(2 * KEYS));
+    }
+
+    @Simulated
+    void aFullCacheTakesMoreThanItsWholeSize() throws IOException {
+        fillCaches("allkeys-lru");
+        assertThat(Run.expecting(0, "rebalance", cluster.node(0).address(), "--weight", cluster.node(0).address() + "=0", "--yes").err())
+                .contains(cluster.node(1).address() + " will evict keys");
+        assertThat(usedMemory(1)).isBetween(CACHE_BYTES * 3 / 4, CACHE_BYTES * 11 / 10);
+    }
+
+    @Simulated
+    void aFullCacheKeepsThePermanentKeysOfBothNodes() throws IOException {
+        fillCaches("volatile-lru");
+        tell(0, "SET", "{06S}kept", "1");
+        tell(1, "SET", "{a}kept", "2");
+        Run.expecting(0, "reshard", cluster.node(0).address(), "--to", id(1), "--ranges", "0-4000", "--yes");
+        assertThat(List.of(tell(1, "GET", "{06S}kept"), tell(1, "GET", "{a}kept"))).containsExactly("1", "2");
+    }
+
+    @Simulated
+    void aSlotThatIsLargerThanTheCacheEvictsNothing() throws IOException {
+        fillCaches("allkeys-lru");
+        tell(0, "CONFIG", "SET", "maxmemory", "0");
+        tell(0, "SETRANGE", "{06S}", CACHE_BYTES, "x");
+        String keys = tell(1, "DBSIZE");
+        assertThat(Run.expecting(1, "reshard", cluster.node(0).address(), "--to", id(1), "--ranges", "0", "--yes").err())
+                .contains("nothing was changed");
+        assertThat(tell(1, "DBSIZE")).isEqualTo(keys);
+    }
+
+    /** The first node gets half as much again as the second can hold. */
+    private void fillCaches(String policy) throws IOException {
+        cluster = EmbeddedCluster.start(2, "--maxmemory-policy", policy, "--maxmemory", Long.toString(CACHE_BYTES));
+        tell(0, "CONFIG", "SET", "maxmemory", CACHE_BYTES * 3 / 2);
+        for (int key = 0; key < 4 * CACHE_BYTES / VALUE_BYTES; key++) {
+            byte[] name = ("key" + key).getBytes(StandardCharsets.US_ASCII);
+            tell(Slot.of(name) < Slot.COUNT / 2 ? 0 : 1, "SET", name, "x".repeat(VALUE_BYTES), "EX", 9999);
+        }
     }
 
     private long usedMemory(int node) throws IOException {

@@ -138,7 +138,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         for (String key : keys("large:", 40, slot -> slot <= 1000)) {
             source.call("SET", key, value);
         }
-        target.call("CONFIG", "SET", "maxmemory", "5mb", "maxmemory-policy", "allkeys-lru");
+        target.call("CONFIG", "SET", "maxmemory", "5mb", "maxmemory-policy", "volatile-lru");
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 1000, "NODE", id(1));
         awaitState(source, "failed");
         awaitState(target, "failed");
