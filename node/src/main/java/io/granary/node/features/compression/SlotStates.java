@@ -10,13 +10,13 @@ import io.granary.node.system.HumanBytes;
 import io.granary.node.zstd.Zstd;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,6 +32,7 @@ final class SlotStates {
     private static final int ASSUMED_GROWTH = 8;
     /** A failed attempt to turn compression off is repeated when the data have shrunk by this part. */
     private static final int RETRY_DIVISOR = 16;
+    private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Keyspace keyspace;
     private final NodeCondition condition;
@@ -42,6 +43,8 @@ final class SlotStates {
     private List<CompressionEntry> former = List.of();
     /** Whether the node evicts keys, so that it can turn compression off. */
     private boolean evicting;
+    /** The scan that precedes these evictions, while it runs. */
+    private @Nullable ProtectedBytes scan;
     private volatile @Nullable Failure failure;
 
     /** An attempt to turn compression off, with the limits and the data for which it has failed. */
@@ -103,18 +106,12 @@ final class SlotStates {
     /** Why the plain data would not fit into the node or a connected replica, or null. A cache evicts the keys that do not fit. */
     @Nullable String refusalToExpand() {
         long saved = keyspace.compression().savedBytes();
-        // beside protected keys, the node might evict all others and still not fit
-        boolean isCache = memory.canEvict() && evictsAnyKey(memory.policy())
-                && memory.groups().figures().stream().allMatch(group -> evictsAnyKey(group.policy()));
+        boolean isCache = memory.canEvict();
         String own = isCache ? null : refusalToGrow(saved);
         long plainBytes = keyspace.usedMemory() + (isCache ? Math.min(saved, memory.headroomBytes()) : saved);
         return own != null || saved == 0 ? own : services.readers().tooSmallFor(plainBytes).map(replica -> "the data would take "
                 + HumanBytes.of(plainBytes) + ", which the replica " + replica + " cannot hold. Raise its limit, or delete keys")
                 .orElse(null);
-    }
-
-    private static boolean evictsAnyKey(EvictionPolicy policy) {
-        return policy != EvictionPolicy.NOEVICTION && !policy.onlyVolatile();
     }
 
     /** Ends the compression that a replica has chosen for a load. Its primary knows nothing of it. Returns a reason against it, or null. */
@@ -140,6 +137,7 @@ final class SlotStates {
             former = states;
         }
         if (!turnsOff) {
+            scan = null;
             evict(false);
         }
     }
@@ -218,7 +216,7 @@ final class SlotStates {
         }
         String refusal = refusalToExpand();
         if (refusal != null && evicting && !memory.canEvict()) {
-            // the keys that may not be evicted do not fit, so further attempts would only empty the cache again
+            // protected keys have grown since the scan, so further attempts would only empty the cache again
             fail(refusal);
         }
         refusal = refusal == null ? refusalForUndo() : refusal;
@@ -227,7 +225,32 @@ final class SlotStates {
         if (refusal == null && fits && keyspace.hidden().isEmpty() && !keyspace.isFlushing() && change(Objects::nonNull, null)) {
             services.log().notice("Compression is off");
         }
+        if (refusal == null && !fits && !evicting) {
+            return evictIfWorthwhile();
+        }
+        scan = null;
         evict(refusal == null && !fits);
+        return refusal;
+    }
+
+    /** Begins to evict when a scan has shown that the protected keys fit without compression. Returns why they do not, or null. */
+    private @Nullable String evictIfWorthwhile() {
+        if (memory.groups().isRegrouping()) {
+            scan = null;
+            return null;
+        }
+        ProtectedBytes kept = scan == null ? new ProtectedBytes(keyspace, memory) : scan;
+        long endNanos = services.clock().nanos() + SCAN_NANOS;
+        scan = kept.advance(() -> services.clock().nanos() - endNanos >= 0) ? null : kept;
+        if (scan != null) {
+            return null;
+        }
+        String refusal = refusalToGrow(kept.bytes() - keyspace.usedMemory());
+        if (refusal != null) {
+            refusal = "even without the keys that may be evicted, " + refusal;
+            fail(refusal);
+        }
+        evict(refusal == null);
         return refusal;
     }
 

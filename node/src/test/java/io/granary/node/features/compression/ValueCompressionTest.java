@@ -170,10 +170,54 @@ class ValueCompressionTest {
                 Connection client = node.connect()) {
             fillUp(client);
             client.ask("SET", "page", "x", "EX", "1000");
+            client.configure("compression", "no");
 
-            assertThat(client.cli("CONFIG", "SET", "compression", "no")).contains("more memory than this node has");
+            eventually(() -> assertThat(client.cli("PROBLEMS")).contains("even without the keys that may be evicted"));
             assertThat(client.ask("GET", "page").text()).isEqualTo("x");
             assertHas(client, SESSIONS, 5 * FEW);
+        }
+    }
+
+    @Simulated
+    void aCacheEndsCompressionByEvictingOnlyKeysWithAnExpiry() {
+        try (TestNode node = TestNode.start("--compression", "yes", "--maxmemory-policy", "volatile-lru");
+                Connection client = node.connect()) {
+            fillUp(client);
+            client.askAll(IntStream.range(FEW, 5 * FEW).mapToObj(i -> request("EXPIRE", "k" + i, "9999")).toList());
+            client.configure("compression", "no");
+
+            eventually(() -> assertThat(figure(client, "dictionaries")).isZero());
+            assertHas(client, SESSIONS, FEW);
+        }
+    }
+
+    @Simulated
+    void aCacheEndsCompressionIfItsProtectedGroupsFit() {
+        try (TestNode node = TestNode.start("--compression", "yes", "--maxmemory-policy", "allkeys-lru");
+                Connection client = node.connect()) {
+            client.configure("memory-group", "kept pattern k* reserve 300kb");
+            fillUp(client);
+            client.configure("compression", "no");
+            eventually(() -> assertThat(client.cli("PROBLEMS")).contains("even without the keys that may be evicted"));
+            assertHas(client, SESSIONS, 5 * FEW);
+
+            client.configure("memory-group", "kept pattern k29* policy noeviction");
+            eventually(() -> assertThat(figure(client, "dictionaries")).isZero());
+            assertThat(client.ask("KEYS", "k29*").items()).hasSize(111);
+        }
+    }
+
+    @Simulated
+    void openValuesDisplaceFewKeysOfAMemoryGroup() throws InterruptedException {
+        try (TestNode node = TestNode.start("--compression", "yes", "--memory-group", "cache pattern k* limit 1mb policy allkeys-lru");
+                Connection client = node.connect()) {
+            fillUp(client);
+            client.configure("maxmemory", "16mb");
+            for (int first = 0; first < 5 * FEW; first += BATCH) {
+                client.askAll(IntStream.range(first, first + BATCH).mapToObj(i -> request("SETRANGE", "k" + i, "0", "x")).toList());
+                Thread.sleep(100);
+            }
+            assertThat(figure(client, "open_bytes")).isBetween(1L, 300L << 10);
         }
     }
 
