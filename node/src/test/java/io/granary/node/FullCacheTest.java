@@ -26,6 +26,7 @@ class FullCacheTest {
     private static final int MB = 1 << 20;
     private static final String VALUE = "x".repeat(16_000);
     private static final String LARGE = "y".repeat(3 * MB);
+    private static final int DOCUMENTS = 200;
     private static final String REFUSAL_REPORT = "had no memory for a client";
 
     @TempDir
@@ -74,7 +75,11 @@ class FullCacheTest {
     }
 
     private long info(String field) {
-        return client.ask("INFO").text().lines().filter(line -> line.startsWith(field + ":"))
+        return info(client, field);
+    }
+
+    private static long info(Connection connection, String field) {
+        return connection.ask("INFO").text().lines().filter(line -> line.startsWith(field + ":"))
                 .mapToLong(line -> Long.parseLong(line.substring(field.length() + 1))).findFirst().orElseThrow();
     }
 
@@ -219,6 +224,84 @@ class FullCacheTest {
             await().until(() -> replica.cli("KEYS", "*").equals("1) \"after\""));
             assertThat(info("sync_full")).isOne();
         }
+    }
+
+    @Simulated
+    void aFullStoreRunsATransactionOfDeletionsThatExceedsItsMemory() throws IOException {
+        start("--maxmemory-policy", "noeviction", "--repl-diskless-sync-delay", "0");
+        try (Connection replica = server().connect()) {
+            replica.ask("REPLICAOF", "127.0.0.1", Integer.toString(server.port()));
+            await().until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
+            fill();
+            long stored = Long.parseLong(client.ask("DBSIZE").text());
+            client.ask("MULTI");
+            for (int i = 0; i < 300; i++) {
+                assertThat(client.cli("UNLINK", "key" + i, VALUE)).isEqualTo("QUEUED");
+            }
+            Stream<String> absent = IntStream.range(0, 40_000).mapToObj(i -> i + "-".repeat(100));
+            assertThat(client.cli(Stream.of(Stream.of("DEL"), absent, IntStream.range(1, keys - 20).mapToObj(i -> "key" + i))
+                    .flatMap(words -> words).toArray(String[]::new))).isEqualTo("QUEUED");
+            client.ask("DBSIZE");
+            assertThat(info(connect(), "memory_limit_used")).isLessThan(32L * MB);
+
+            List<Frame> replies = client.ask("EXEC").items();
+            assertThat(replies.subList(299, 302)).map(Frame::text).containsExactly("1", "" + (keys - 320), "" + (stored - keys + 20));
+            await().until(() -> replica.cli("DBSIZE").equals(client.cli("DBSIZE")));
+            assertThat(info("sync_full")).isOne();
+        }
+    }
+
+    /** Stores documents of 3 MB in all, and fills the cache with keys that it may evict. */
+    private void fillAboveDocuments(String index, String... directives) throws IOException {
+        start(Stream.concat(Stream.of("--maxmemory-policy", "volatile-ttl"), Stream.of(directives)).toArray(String[]::new));
+        if (client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383").equals("OK")) {
+            await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+        }
+        assertThat(client.cli("FT.CREATE", index, "PREFIX", "1", "{k}doc", "SCHEMA", "n", "NUMERIC")).isEqualTo("OK");
+        IntStream.range(0, DOCUMENTS).forEach(i -> client.ask("HSET", "{k}doc" + i, "n", "" + i, "text", VALUE));
+        refill();
+    }
+
+    private void refill() {
+        long evicted = info("evicted_keys");
+        for (int i = 0; i < 3000 && info("evicted_keys") < evicted + 100; i += 50) {
+            IntStream.range(0, 50).forEach(_ -> client.ask("SET", "{f}" + keys++, VALUE, "EX", "9999"));
+        }
+    }
+
+    private void readWithCursor(String index) {
+        List<Frame> part = client.ask("FT.AGGREGATE", index, "*", "LOAD", "*", "WITHCURSOR", "COUNT", "10").items();
+        refill();
+        Frame rest = client.ask("FT.CURSOR", "READ", index, part.getLast().text(), "COUNT", "99999");
+        assertThat(rest.isError() ? rest.text() : "").isEmpty();
+        assertThat(rest.items().getFirst().items()).hasSize(1 + DOCUMENTS - 10);
+    }
+
+    @Simulated
+    void aCursorEvictsForItsRows() throws IOException {
+        fillAboveDocuments("{k}index");
+        readWithCursor("{k}index");
+    }
+
+    @Simulated
+    void aSearchOverAllShardsEvictsForItsRows() throws IOException {
+        fillAboveDocuments("index", "--cluster-enabled", "yes");
+        Frame found = client.ask("FT.SEARCH", "index", "*", "LIMIT", "0", "999");
+        assertThat(found.isError() ? found.text() : "").isEmpty();
+        assertThat(found.items()).hasSize(1 + 2 * DOCUMENTS);
+        refill();
+        readWithCursor("index");
+    }
+
+    @Simulated
+    void aSearchInStepsThatCanNeverFitEnds() throws IOException {
+        fillAboveDocuments("{k}index");
+        IntStream.range(0, 3000).forEach(i -> client.ask("HSET", "{k}doc-" + i, "n", "1", "text", "x".repeat(1000)));
+        long before = Long.parseLong(client.ask("DBSIZE").text());
+
+        assertThat(client.cli("FT.AGGREGATE", "{k}index", "*", "LOAD", "1", "text", "APPLY",
+                "format('%s%s%s%s%s%s%s%s', @text, @text, @text, @text, @text, @text, @text, @text)", "AS", "long")).contains("memory");
+        assertThat(Long.parseLong(client.ask("DBSIZE").text())).isGreaterThan(before - 1000);
     }
 
     @Simulated

@@ -30,6 +30,9 @@ public final class AggregateCommands {
     private static final CommandException CURSOR_NOT_FOUND = new CommandException("Cursor not found");
     private static final CommandException CURSOR_DOES_NOT_EXIST = new CommandException("Cursor does not exist");
 
+    /** A part is in the rows on the heap, in the buffer of its earlier steps, and in the reply. */
+    private static final int COPIES_OF_PART = 3;
+
     private static final KeySpec NAME_OF_CURSOR = KeySpec.range(2, 0, 1, KeyFlag.NOT_KEY);
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
@@ -104,7 +107,9 @@ public final class AggregateCommands {
 
     private static void read(SlotCall call) {
         AggregateRequest begun = begun(call, call.progress());
-        (begun == null ? next(call) : begun).run(call);
+        AggregateRequest request = begun == null ? next(call) : begun;
+        call.preventRepetition();
+        request.run(call);
     }
 
     private static AggregateRequest next(SlotCall call) {
@@ -117,7 +122,15 @@ public final class AggregateCommands {
         for (Index index : indexes(call)) {
             Cursor cursor = index.cursors().take(id, call.nowMs());
             if (cursor != null) {
-                return AggregateRequest.next(index, cursor, id, rows == 0 ? cursor.rows() : rows);
+                int count = rows == 0 ? cursor.rows() : rows;
+                try {
+                    // rows cannot be read twice, so a cache has to evict for them now
+                    call.requireMemory(COPIES_OF_PART * cursor.aggregation().expectedBytes(count));
+                } catch (CommandException refusal) {
+                    index.cursors().put(id, cursor, call.nowMs());
+                    throw refusal;
+                }
+                return AggregateRequest.next(index, cursor, id, count);
             }
         }
         throw CURSOR_NOT_FOUND;
@@ -128,6 +141,7 @@ public final class AggregateCommands {
         for (Index index : indexes(call)) {
             Cursor cursor = index.cursors().take(id, call.nowMs());
             if (cursor != null) {
+                call.preventRepetition();
                 cursor.aggregation().close();
                 call.reply().ok();
                 return;

@@ -58,6 +58,11 @@ final class FoundDocuments implements Documents {
     }
 
     @Override
+    public int count() {
+        return found.count();
+    }
+
+    @Override
     public long bytes() {
         return index.end() / Byte.SIZE + (1L + computed.size()) * found.count() * Double.BYTES;
     }

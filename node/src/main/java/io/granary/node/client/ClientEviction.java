@@ -24,9 +24,6 @@ final class ClientEviction {
 
     private static final long NO_LIMIT = Long.MAX_VALUE;
 
-    /** A request needs room for its record, for the replication log, and for its own buffer when that grows. */
-    private static final long COPIES_OF_REQUEST = 3;
-
     /** So many connections are accepted under any pressure: workers and operators need them to free memory. */
     private static final int ASSURED_CONNECTIONS = 1000;
 
@@ -60,15 +57,15 @@ final class ClientEviction {
      * suspends the client instead, and evicts keys, but for at most twice the bytes that have arrived. A deletion goes to disk.
      */
     boolean refusesRequest(ClientSession session, long bytes, NodeLog log) {
-        if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(COPIES_OF_REQUEST * bytes)) {
+        SessionInput input = session.input();
+        if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(input.copiesOfRequest() * bytes)) {
             return false;
         }
-        SessionInput input = session.input();
         boolean deletes = input.awaitsDeletion();
         if (deletes && (input.spill() || bytes <= AllocationGate.LARGE_BYTES || !budget.refuses(bytes))) {
             return false;
         }
-        long copies = deletes ? 1 : COPIES_OF_REQUEST;
+        long copies = deletes ? 1 : input.copiesOfRequest();
         long announcedBytes = bytes + input.missingBytes();
         if (copies * announcedBytes > budget.roomBytes() + budget.claims().releasableBytes()) {
             budget.report().noteRefusal();

@@ -20,6 +20,9 @@ public interface RequestRunner {
     /** An empty spill for a request of which so many bytes have arrived; null if the node has no usable disk. */
     @Nullable Spill openSpill(long bytes);
 
+    /** Whether writes are copied for replicas, an append-only file or a slot migration. */
+    boolean logsWrites();
+
     /** The client is gone. */
     void forget(ClientSession session);
 

@@ -89,9 +89,14 @@ final class SessionInput {
         return session.mayRun() && !session.ofPrimary() && !session.registry().isLowOnMemory() ? buffers.wideRoom() : null;
     }
 
-    /** Whether the incomplete request only deletes data. Inside a transaction, it would be copied into the queue. */
+    /** Whether the incomplete request only deletes data. */
     boolean awaitsDeletion() {
-        return !running && !session.transaction().open() && Deletions.beginsAt(waiting.segment(), waiting.from(), waiting.to());
+        return !running && Deletions.beginsAt(waiting.segment(), waiting.from(), waiting.to());
+    }
+
+    /** A request needs memory for its record, for its own buffer when that grows, and perhaps for the replication log. */
+    int copiesOfRequest() {
+        return runner.logsWrites() ? 3 : 2;
     }
 
     /** How many further bytes the incomplete request has announced. */

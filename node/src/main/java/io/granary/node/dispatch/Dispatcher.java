@@ -124,7 +124,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.call = new NodeCall(this, services, admission.permissions(), answers, waits, reply, random);
         this.execution = new Execution(services, buffers, answers, call, router, admission, refusals, statistics, waits);
         this.time = execution.time();
-        this.guarded = new GuardedRequests(this, admission, refusals, time, execution.kept(), reply, replies);
+        this.guarded = new GuardedRequests(this, admission, refusals, time, execution.kept(), reply, replies, services.spills());
         this.repeated = new RepeatedRequests(batch, admission, execution, reply);
         this.scripts = scripts == null ? null : scripts.create(this, buffers);
     }
@@ -151,6 +151,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     @Override
     public ReplyBatch answers() {
         return answers;
+    }
+
+    @Override
+    public boolean logsWrites() {
+        return services.log().active();
     }
 
     @Override

@@ -2,6 +2,9 @@ package io.granary.node.dispatch;
 
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.spool.Spills;
+import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
@@ -21,10 +24,11 @@ final class GuardedRequests {
     private final KeptLocks kept;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
+    private final Spills spills;
 
     GuardedRequests(
             Dispatcher dispatcher, Admission admission, Refusals refusals, BatchTime time, KeptLocks kept, ReplyWriter reply,
-            ReplyBuffer replies) {
+            ReplyBuffer replies, Spills spills) {
         this.dispatcher = dispatcher;
         this.admission = admission;
         this.refusals = refusals;
@@ -32,6 +36,7 @@ final class GuardedRequests {
         this.kept = kept;
         this.reply = reply;
         this.replies = replies;
+        this.spills = spills;
     }
 
     /** Runs, queues or refuses a unit; returns false if it has to wait. */
@@ -109,7 +114,7 @@ final class GuardedRequests {
             return false;
         }
         // what remains is Verdict.Queue
-        if (!session.transaction().broken() && session.registry().refusesRequest(session, session.transaction().bytes())) {
+        if (!session.transaction().broken() && lacksMemoryToQueue(session, unit)) {
             return refusals.reject(session, unit, Errors.BEYOND_LIMIT, false);
         }
         if (session.suspension().awaitsMemory()) {
@@ -120,5 +125,16 @@ final class GuardedRequests {
             session.close();
         }
         return true;
+    }
+
+    /** A transaction of deletions frees memory, so it goes to disk instead of being refused. */
+    private boolean lacksMemoryToQueue(ClientSession session, Unit unit) {
+        CommandQueue queue = session.transaction().queue();
+        boolean removes = CommandQueue.removes(unit.command());
+        // a deletion may have arrived on disk, whereas the budget has already admitted any other request
+        long bytes = queue.bytes() + (removes ? unit.request().extent() : 0);
+        boolean deletes = queue.otherBytes() + (removes ? 0 : unit.request().extent()) <= MemoryBudget.SMALL_BYTES;
+        return !(deletes && (!spills.isShort(bytes) || queue.spillAll(spills::openForClient)))
+                && session.registry().refusesRequest(session, bytes);
     }
 }

@@ -355,6 +355,11 @@ public class NodeCall extends SlotCall {
     }
 
     @Override
+    public void preventRepetition() {
+        memory.preventRepetition();
+    }
+
+    @Override
     public boolean mayGrow(long takenBytes, long nextBytes) {
         return memory.mayGrow(takenBytes, nextBytes);
     }

@@ -7,6 +7,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import io.granary.slots.memory.AllocationGate;
 
 /**
  * One run through the commands of a transaction. If the transaction writes, no command follows one that has failed for lack of memory: it
@@ -17,6 +18,7 @@ final class QueuedCommands implements CommandQueue.Visitor<NodeCall> {
     private static final String SKIPPED = "OOM command not executed, because an earlier one of the transaction ran out of memory";
 
     private final CommandQueue queue;
+    private final NodeCall exec;
     private final UnitMemory memory;
     private final ReplyWriter reply;
     private final CommandQueue.Visitor<NodeCall> runner;
@@ -26,6 +28,7 @@ final class QueuedCommands implements CommandQueue.Visitor<NodeCall> {
 
     private QueuedCommands(CommandQueue queue, NodeCall exec, CommandQueue.Visitor<NodeCall> runner) {
         this.queue = queue;
+        this.exec = exec;
         this.runner = runner;
         memory = exec.memory();
         reply = exec.reply();
@@ -51,6 +54,9 @@ final class QueuedCommands implements CommandQueue.Visitor<NodeCall> {
             }
         }
         index++;
+        if (queue.isSpilled() && exec.effects().bytes() > AllocationGate.LARGE_BYTES) {
+            memory.spillEffects();
+        }
         long errors = reply.errors();
         runner.visit(command, request);
         aborted = reply.errors() > errors && memory.failedForMemory(reply.lastError());

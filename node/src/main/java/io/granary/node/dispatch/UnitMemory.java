@@ -197,7 +197,6 @@ public final class UnitMemory extends AllocationGate {
         dirty = true;
         refused = false;
         interruptible = false;
-        unrepeatable |= command.group() == Group.SEARCH && command.fullName().startsWith("ft.cursor");
         grantedPartBytes = LARGE_BYTES;
         ofScript = inner.isOfScript() ? inner : null;
         if (command.is(CommandFlag.WRITE) && budget.isLimited()) {
@@ -251,6 +250,12 @@ public final class UnitMemory extends AllocationGate {
         return !unrepeatable;
     }
 
+    /** See {@link SlotCall#preventRepetition}. */
+    void preventRepetition() {
+        dirty = true;
+        unrepeatable = true;
+    }
+
     /** Whether {@link #startsOver} may return true. */
     boolean hasLacked() {
         return lackedBytes > 0 || startsOver;
@@ -264,7 +269,7 @@ public final class UnitMemory extends AllocationGate {
     private boolean awaitMemory() {
         long bytes = lackedBytes;
         lackedBytes = 0;
-        startsOver = !wrote && call.changes() == 0 && !call.request().is(0, "FT.CURSOR") && mayStartOver()
+        startsOver = !wrote && call.changes() == 0 && mayStartOver()
                 && call.session().suspension().awaitMemory(budget.claims(), bytes, keysOfUnit());
         return startsOver;
     }
@@ -353,8 +358,7 @@ public final class UnitMemory extends AllocationGate {
         long bytes = addedBytes + call.effects().bytes() + requestBytes;
         if (bytes > grantedBytes) {
             long neededBytes = requestBytes * copiesOfWrite() + 2 * STEP_BYTES;
-            Spills spills = services.spills();
-            call.effects().spill(length -> spills.isShort(length) ? spills.openForClient(length) : null, services.keyspace().clustered());
+            spillEffects();
             if (applies() && outgrowsLog(neededBytes)) {
                 passOnEffects(pause);
             }
@@ -364,6 +368,12 @@ public final class UnitMemory extends AllocationGate {
             require(neededBytes);
             grantedBytes = addedBytes + call.effects().bytes() + requestBytes + STEP_BYTES;
         }
+    }
+
+    /** Moves the effects so far to disk if memory is short. Call this between the commands of a unit. */
+    void spillEffects() {
+        Spills spills = services.spills();
+        call.effects().spill(length -> spills.isShort(length) ? spills.openForClient(length) : null, services.keyspace().clustered());
     }
 
     /** Waits while others hold the memory that a script is entitled to: the JIT compiler, or buffers that its event loop has to send. */

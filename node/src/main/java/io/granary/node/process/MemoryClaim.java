@@ -90,7 +90,8 @@ public final class MemoryClaim {
         if (progress == Cache.Progress.MADE || missingBytes < leastMissingBytes - MemoryBudget.SMALL_BYTES) {
             leastMissingBytes = Math.min(leastMissingBytes, missingBytes);
             progressNanos = clock.nanos();
-        } else if (progress == Cache.Progress.EXHAUSTED || blockedNanos > TIMEOUT_NANOS) {
+        } else if ((progress == Cache.Progress.EXHAUSTED && budget.reservedBytes() == 0) || blockedNanos > TIMEOUT_NANOS) {
+            // a running unit or a dictionary training soon releases what it has reserved
             last = true;
             return ENDED;
         }

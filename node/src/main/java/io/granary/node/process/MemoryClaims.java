@@ -4,7 +4,6 @@ import io.granary.node.system.Clock;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,16 +85,10 @@ public final class MemoryClaims {
      * background thread that holds no lock of a slot.
      */
     public boolean await(long bytes) {
-        if (!budget.refuses(bytes)) {
-            return true;
-        }
-        MemoryClaim claim = open(bytes, 0, Set.of(), null);
-        if (claim == null) {
-            return false;
-        }
-        for (long pauseNanos = claim.advance(); pauseNanos != MemoryClaim.ENDED; pauseNanos = claim.advance()) {
-            LockSupport.parkNanos(pauseNanos);
-        }
-        return !budget.refuses(bytes);
+        return !budget.refuses(bytes) || (newClaimant().await(bytes) && !budget.refuses(bytes));
+    }
+
+    public Claimant newClaimant() {
+        return new Claimant(this);
     }
 }

@@ -36,7 +36,8 @@ final class SessionState {
 
     /** Whether a session can continue at another node. Other sessions end, as if the server had restarted. */
     static boolean canMove(ClientSession session) {
-        return !session.monitor() && session.tracking() == null && session.transaction().bytes() <= QUEUE_BYTES_MAX;
+        return !session.monitor() && session.tracking() == null && session.transaction().bytes() <= QUEUE_BYTES_MAX
+                && !session.transaction().queue().isSpilled();
     }
 
     /**

@@ -6,6 +6,7 @@ import static io.granary.resp.Segments.setInt;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Effects;
 import io.granary.slots.memory.AllocationGate;
@@ -19,10 +20,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The commands that wait for EXEC, with copies of their arguments. They are stored one after the other in one block of native
  * memory, because a client may queue millions of them, and as objects they would fill the heap. The first commands
- * of a replicated transaction may be in a {@link Spill}.
+ * of a replicated transaction, or of one that deletes, may be in a {@link Spill}.
  *
  * <pre>
  * index of the command (4)  number of arguments (4)  { length (4)  bytes } for each argument
+ * </pre>
+ *
+ * A long request may go straight into the spill. It keeps the bytes between its arguments, so that its effect can refer to them:
+ *
+ * <pre>
+ * index of the command (4)  negated number of arguments (4)  { offset (4)  length (4) } for each argument  bytes of the request
  * </pre>
  */
 public final class CommandQueue {
@@ -36,6 +43,9 @@ public final class CommandQueue {
     /** The memory for short transactions, from the second one on. The garbage collector frees it. */
     private MemorySegment kept = MemorySegment.NULL;
     private @Nullable Spill spill;
+    /** Whether long requests go straight into the spill. */
+    private boolean bypassesMemory;
+    private long otherBytes;
     private boolean usedBefore;
     private int used;
     private int size;
@@ -84,10 +94,26 @@ public final class CommandQueue {
         for (int i = 0; i < request.count(); i++) {
             bytes += Integer.BYTES + request.length(i);
         }
-        if (used + bytes > Math.min(bytesMax, MOST_BYTES)) {
+        if (used + bytes > Math.min(bytesMax - (bypassesMemory ? spilledBytes() : 0), MOST_BYTES)) {
             return false;
         }
-        makeRoom((int) bytes, allocator);
+        if (spill != null && bypassesMemory && bytes > AllocationGate.LARGE_BYTES) {
+            if (!append(command, request, spill)) {
+                return false;
+            }
+        } else {
+            copy(command, request, (int) bytes, allocator);
+        }
+        size++;
+        flags |= command.flagBits();
+        commonFlags &= command.flagBits();
+        otherBytes += removes(command) ? 0 : bytes;
+        slot = slotOfAll;
+        return true;
+    }
+
+    private void copy(Command<?> command, Request request, int bytes, ByteBufAllocator allocator) {
+        makeRoom(bytes, allocator);
         int at = used;
         setInt(segment, at, command.index());
         setInt(segment, at + (long) Integer.BYTES, request.count());
@@ -99,11 +125,52 @@ public final class CommandQueue {
             at += Integer.BYTES + length;
         }
         used = at;
-        size++;
-        flags |= command.flagBits();
-        commonFlags &= command.flagBits();
-        slot = slotOfAll;
-        return true;
+    }
+
+    /** Moves the commands in memory and a further one into the spill. Returns false if the disk refuses them. */
+    private boolean append(Command<?> command, Request request, Spill to) {
+        to.append(segment, 0, used);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment pair = arena.allocate(HEAD_BYTES);
+            appendPair(command.index(), -request.count(), pair, to);
+            for (int i = 0; i < request.count(); i++) {
+                appendPair(request.offset(i) - request.offset(0), request.length(i), pair, to);
+            }
+        }
+        to.append(request.bytes(), request.offset(0), request.extent());
+        return commit(to);
+    }
+
+    private static void appendPair(int first, int second, MemorySegment buffer, Spill to) {
+        setInt(buffer, 0, first);
+        setInt(buffer, Integer.BYTES, second);
+        to.append(buffer, 0, HEAD_BYTES);
+    }
+
+    private boolean commit(Spill to) {
+        boolean stored = to.commit();
+        if (stored) {
+            freeMemory();
+        }
+        return stored;
+    }
+
+    /** Whether a command is a write that adds no data. */
+    public static boolean removes(Command<?> command) {
+        return command.is(CommandFlag.WRITE) && !command.is(CommandFlag.DENYOOM);
+    }
+
+    /** The bytes of the commands that are not {@linkplain #removes removals}. */
+    public long otherBytes() {
+        return otherBytes;
+    }
+
+    public boolean isSpilled() {
+        return spill != null;
+    }
+
+    private long spilledBytes() {
+        return spill == null ? 0 : spill.content().byteSize();
     }
 
     private void makeRoom(int bytes, ByteBufAllocator allocator) {
@@ -131,10 +198,15 @@ public final class CommandQueue {
         spill = spill == null ? source.openIfShort(used) : spill;
         if (spill != null && used > AllocationGate.LARGE_BYTES) {
             spill.append(segment, 0, used);
-            if (spill.commit()) {
-                freeMemory();
-            }
+            commit(spill);
         }
+    }
+
+    /** As {@link #spill}, and lets each further long request bypass the memory. Returns false if the disk refuses that. */
+    public boolean spillAll(Spill.Source source) {
+        spill(source);
+        bypassesMemory = spill != null;
+        return bypassesMemory && used <= AllocationGate.LARGE_BYTES;
     }
 
     /** Visits the commands in the order in which they came, each in the same {@code request}. */
@@ -152,6 +224,13 @@ public final class CommandQueue {
             int arguments = getInt(segment, at + (long) Integer.BYTES);
             at += HEAD_BYTES;
             request.begin(segment);
+            if (arguments < 0) {
+                int start = at - arguments * HEAD_BYTES;
+                for (; at < start; at += HEAD_BYTES) {
+                    request.add(start + getInt(segment, at), getInt(segment, at + (long) Integer.BYTES));
+                }
+                at += (int) request.extent();
+            }
             for (int argument = 0; argument < arguments; argument++) {
                 int length = getInt(segment, at);
                 request.add(at + Integer.BYTES, length);
@@ -178,6 +257,8 @@ public final class CommandQueue {
             spill.close();
             spill = null;
         }
+        bypassesMemory = false;
+        otherBytes = 0;
         size = 0;
         flags = 0;
         commonFlags = -1;

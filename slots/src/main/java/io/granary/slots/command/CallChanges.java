@@ -169,6 +169,11 @@ public abstract class CallChanges extends CallArguments {
         // Subclasses override this if they know the limit of the process.
     }
 
+    /** Notes that a read has used up state, such as the rows of a cursor. Its request must not start over for lack of memory. */
+    public void preventRepetition() {
+        // Subclasses override this if they repeat requests.
+    }
+
     /** Whether a command that may return a part of its result has memory for its next element, after it has taken so many bytes. */
     public boolean mayGrow(long takenBytes, long nextBytes) {
         return true;

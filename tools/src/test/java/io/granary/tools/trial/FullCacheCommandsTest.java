@@ -4,6 +4,7 @@ import static io.granary.tools.trial.LargeValue.KEY;
 import static io.granary.tools.trial.LargeValue.TARGET;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
@@ -11,8 +12,10 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Group;
 import io.granary.slots.kit.Connection;
+import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.EnumSet;
@@ -64,29 +67,61 @@ class FullCacheCommandsTest {
     @Test
     @Tag("system")
     void aFullCacheAcceptsWhatAnEmptyOneAccepts() throws IOException {
-        run(256, false, false, false, List.of(LargeValue.LONG_FIELD));
+        choose("256", false);
+        run(List.of(LargeValue.LONG_FIELD));
     }
 
     @ParameterizedTest
     @MethodSource("setups")
     @Tag("soak")
     void aFullCacheAcceptsAllCommands(String setup) throws IOException {
-        run(Integer.parseInt(setup.split("-", -1)[0]), true, setup.contains("compression"), setup.contains("save"),
-                Stream.of(LargeValue.values()).filter(LargeValue::isScalable).toList());
+        choose(setup, true);
+        run(Stream.of(LargeValue.values()).filter(LargeValue::isScalable).toList());
+    }
+
+    /** An empty cluster accepts each of these. Subcommands that load keys from outside need permission to evict others. */
+    @ParameterizedTest
+    @MethodSource("setups")
+    @Tag("soak")
+    void aFullCacheAcceptsTheOperationsOfTheCli(String setup) throws IOException {
+        choose(setup, true);
+        try (Cache first = new Cache(true); Cache second = new Cache(false); TestNode old = TestNode.start();
+                Connection toOld = old.connect()) {
+            String any = first.address();
+            String backup = directory.resolve("backup").toString();
+            first.prepare(LargeValue.STRING);
+            toOld.ask("SET", "imported", "z".repeat(valueBytes()), "EX", "99999");
+            first.node.ask("DEL " + ORIGINAL);
+            List<String> operations = List.of("add-node " + second.address() + " " + any, "rebalance " + any + " --use-empty-primaries --yes",
+                    "check " + any, "backup " + any + " " + backup, "restore " + any + " " + backup + " --replace --ignore-maxmemory",
+                    "import " + any + " --from 127.0.0.1:" + old.port() + " --ignore-maxmemory",
+                    "reshard " + any + " --from " + any + " --to " + second.address() + " --slots 4000 --yes",
+                    "rebalance " + any + " --weight " + second.address() + "=0 --yes");
+            for (String operation : operations) {
+                for (Cache each : operations.indexOf(operation) < 2 ? List.of(first) : List.of(first, second)) {
+                    each.fill();
+                }
+                Run.expecting(0, operation.split(" ", -1));
+            }
+            assertThat(first.node.ask("STRLEN " + KEY).text()).isEqualTo(Long.toString(valueBytes() / 1_000_000 * 1_000_000L));
+            second.node.reconnect();
+        }
     }
 
     static String[] setups() {
         return System.getProperty("granary.setups", "256,256-compression-save").split(",", -1);
     }
 
-    private void run(int limitMb, boolean withWarmUp, boolean withCompression, boolean duringSave, List<LargeValue> values)
-            throws IOException {
-        limitBytes = (long) limitMb << 20;
+    private void choose(String setup, boolean withWarmUp) {
+        limitBytes = Long.parseLong(setup.split("-", -1)[0]) << 20;
         warmsUp = withWarmUp;
-        compresses = withCompression;
-        saves = duringSave;
+        compresses = setup.contains("compression");
+        saves = setup.contains("save");
+    }
+
+    private void run(List<LargeValue> values) throws IOException {
         String chosen = System.getProperty("granary.values");
-        try (TestNode embedded = TestNode.start(); Cache cache = new Cache()) {
+        try (TestNode embedded = TestNode.start(); Cache cache = new Cache(true)) {
             other = embedded;
             full = cache;
             for (LargeValue value : chosen == null ? values : Stream.of(chosen.split(",", -1)).map(LargeValue::valueOf).toList()) {
@@ -99,8 +134,12 @@ class FullCacheCommandsTest {
                 System.out.printf("%s: %.1f s; %d requests so far, %d with evictions%n", value, (System.nanoTime() - begunNanos) / 1e9,
                         requests, evicting);
             }
-            fill();
-            assertThat(full.node.info("memory", "used_memory")).isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
+            // the cache keeps the memory of the last large request free for ten seconds
+            await().atMost(Duration.ofSeconds(30)).pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
+                full.fill();
+                assertThat(full.node.info("memory", "used_memory")).as(full.state())
+                        .isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
+            });
             if (full.node.spilledBytes() == 0) {
                 // the resident size includes the page cache of a spill, so otherwise only the kernel can judge
                 assertThat(full.node.excessBytes()).isNegative();
@@ -139,17 +178,14 @@ class FullCacheCommandsTest {
 
     private Frame check(LargeValue value, Command<?> command, Form form, List<String> request) throws IOException {
         full.prepare(value);
-        fill();
-        if (saves && full.node.info("persistence", "rdb_bgsave_in_progress") == 0) {
-            full.node.ask("BGSAVE");
-        }
+        full.fill();
         long evicted = full.node.info("stats", "evicted_keys");
         Frame reply = full.send(command, form, request);
         String state = isRefusal(reply) ? full.state() : "";
         requests++;
         evicting += full.node.info("stats", "evicted_keys") > evicted + 100 ? 1 : 0;
         if (isRefusal(reply)) {
-            empty = empty == null ? new Cache() : empty;
+            empty = empty == null ? new Cache(true) : empty;
             empty.prepare(value);
             if (!isRefusal(empty.send(command, form, request))) {
                 String violation = "%s, %s, %.100s: %s (%s)".formatted(value, form, String.join(" ", request), reply.text(), state);
@@ -164,20 +200,6 @@ class FullCacheCommandsTest {
         return reply.isError() && reply.text().matches(".*(OOM|MISCONF|memory-limit|not enough memory|LOST).*");
     }
 
-    /** Writes until the cache evicts for that. */
-    private void fill() {
-        byte[] noise = new byte[FILLER_BYTES / 2];
-        new Random(1).nextBytes(noise);
-        String filler = Base64.getEncoder().encodeToString(noise) + "-".repeat(FILLER_BYTES / 3);
-        long evicted = full.node.info("stats", "evicted_keys");
-        while (full.node.info("memory", "used_memory") < full.node.info("memory", "maxmemory") - 100 * FILLER_BYTES
-                && full.node.info("stats", "evicted_keys") == evicted) {
-            for (int i = 0; i < 4; i++) {
-                assertThat(full.node.client().cli("EVAL", FILL, "1", "{" + fills++ + "}", filler)).isEqualTo("(nil)");
-            }
-        }
-    }
-
     /** A node, and the value that it has. */
     private final class Cache implements AutoCloseable {
 
@@ -187,15 +209,38 @@ class FullCacheCommandsTest {
         private @Nullable LargeValue stored;
         private boolean changed;
 
-        Cache() throws IOException {
+        Cache(boolean ownsSlots) throws IOException {
             node = new LimitedNode(directory, limitBytes, "appendonly=no", "maxmemory=auto", "maxmemory-policy=volatile-lru",
                     "compression=" + (compresses ? "yes" : "no"), "save=99999 1", "rdb-key-save-delay=200");
             try {
                 node.start(warmsUp);
-                node.takeAllSlots();
+                if (ownsSlots) {
+                    node.takeAllSlots();
+                }
             } catch (IOException | RuntimeException | Error failure) {
                 node.close();
                 throw failure;
+            }
+        }
+
+        String address() {
+            return "127.0.0.1:" + node.port();
+        }
+
+        /** Writes until the cache evicts for that, and begins a save if the setup has one. */
+        void fill() {
+            byte[] noise = new byte[FILLER_BYTES / 2];
+            new Random(1).nextBytes(noise);
+            String filler = Base64.getEncoder().encodeToString(noise) + "-".repeat(FILLER_BYTES / 3);
+            long evicted = node.info("stats", "evicted_keys");
+            while (node.info("memory", "used_memory") < node.info("memory", "maxmemory") - 100 * FILLER_BYTES
+                    && node.info("stats", "evicted_keys") == evicted) {
+                for (int i = 0; i < 4; i++) {
+                    assertThat(node.client().cli("EVAL", FILL, "1", "{" + fills++ + "}", filler)).matches("\\(nil\\)|.*MOVED.*");
+                }
+            }
+            if (saves && node.info("persistence", "rdb_bgsave_in_progress") == 0) {
+                node.ask("BGSAVE");
             }
         }
 

@@ -23,6 +23,9 @@ public interface Documents {
     /** The heap that the result of the query occupies, approximately. */
     long bytes();
 
+    /** The number of documents in the result. */
+    int count();
+
     /** The number of the next document in the order of the result. */
     int next();
 

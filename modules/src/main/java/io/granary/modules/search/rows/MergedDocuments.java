@@ -87,6 +87,11 @@ public final class MergedDocuments implements Documents {
     }
 
     @Override
+    public int count() {
+        return rows.size();
+    }
+
+    @Override
     public long bytes() {
         long bytes = 0;
         for (Merged row : rows) {

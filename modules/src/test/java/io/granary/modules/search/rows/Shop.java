@@ -46,6 +46,11 @@ final class Shop implements Documents {
     public void refresh(long nowMs) {}
 
     @Override
+    public int count() {
+        return documents.size();
+    }
+
+    @Override
     public long bytes() {
         return 0;
     }

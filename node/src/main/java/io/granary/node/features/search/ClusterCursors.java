@@ -118,7 +118,7 @@ final class ClusterCursors {
         indexes.retainAll(words.subList(1, words.size()));
         replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, memory) -> {
             CommandException[] refused = new CommandException[1];
-            ByteBuf encoded = replies.write(writer -> {
+            ByteBuf encoded = replies.writeEvicting(writer -> {
                 writer.resp3(words.getFirst().equals(RESP3));
                 try {
                     answerHere(request, indexes, writer);

@@ -141,7 +141,9 @@ final class ClusterSearch implements ClusterIndexes {
                 yield of(command.fullName(), definition, search.with(options.of(copy, session.resp3() && definition.json())), rights);
             }
         };
-        replies.answer(session, WAITING.contains(command.fullName()) ? 0 : CHANGE_TIMEOUT_MS, work);
+        boolean waits = WAITING.contains(command.fullName());
+        boolean repeatable = waits && !LocalSearches.deletes(copy);
+        replies.answer(session, waits ? 0 : CHANGE_TIMEOUT_MS, repeatable ? replies.repeatedForMemory(work) : work);
     }
 
     @Override

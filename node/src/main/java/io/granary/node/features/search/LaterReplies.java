@@ -5,6 +5,7 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.Suspension;
 import io.granary.node.fault.Faults;
+import io.granary.node.process.Claimant;
 import io.granary.node.process.MemoryBudget;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
@@ -19,6 +20,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /** Answers clients from other threads than their event loop. Meanwhile they are blocked. */
@@ -58,6 +60,36 @@ final class LaterReplies {
         void write(ReplyWriter reply, RowMemory memory) throws IOException, InterruptedException;
     }
 
+    /** Returns work that starts over after a cache has evicted keys for it. The given work must have no effect if it fails. */
+    Work repeatedForMemory(Work work) {
+        return (reply, memory) -> {
+            long mark = reply.buffer().mark();
+            Claimant claimant = newClaimant();
+            while (true) {
+                try {
+                    work.write(reply, memory);
+                    return;
+                } catch (CommandException refusal) {
+                    reply.buffer().rewind(mark);
+                    memory.close();
+                    if (!isOwnShortage(refusal) || !claimant.await(0)) {
+                        throw refusal;
+                    }
+                }
+            }
+        };
+    }
+
+    /** Whether this node lacks memory. The error of another node has the same text, but is another object. */
+    @SuppressWarnings("ReferenceEquality")
+    static boolean isOwnShortage(CommandException error) {
+        return error == Errors.BEYOND_LIMIT;
+    }
+
+    Claimant newClaimant() {
+        return budget.claims().newClaimant();
+    }
+
     /** Blocks a client until a virtual thread has written its reply. On the client's event loop. */
     void answer(ClientSession session, long timeoutMs, Work work) {
         BlockedClient client = block(session, timeoutMs);
@@ -88,7 +120,7 @@ final class LaterReplies {
 
     /** Writes a reply, or the error with which this ends. */
     private ByteBuf write(boolean resp3, Work work) {
-        return write(reply -> {
+        return writeEvicting(reply -> {
             reply.resp3(resp3);
             long mark = reply.buffer().mark();
             String error;
@@ -124,10 +156,19 @@ final class LaterReplies {
 
     /** Writes into a buffer, which the caller releases. The writer gets a {@link CommandException} if the memory runs out. */
     ByteBuf write(Consumer<ReplyWriter> writer) {
+        return write(writer, bytes -> !budget.refuses(bytes));
+    }
+
+    /** As {@link #write(Consumer)}, on a thread that holds no lock of a slot, and so can wait while a cache evicts keys. */
+    ByteBuf writeEvicting(Consumer<ReplyWriter> writer) {
+        return write(writer, budget.claims()::await);
+    }
+
+    private ByteBuf write(Consumer<ReplyWriter> writer, LongPredicate fits) {
         try (ReplyBuffer replies = new ReplyBuffer(allocator.get())) {
             replies.watch(bytes -> {
                 // The reply is copied to its connection, or decoded. It keeps a distance from the reserve, where its client is closed.
-                if (budget.refuses(bytes + Math.min(bytes, budget.limit().reserveBytes()) + ReplyBuffer.WATCHED_BYTES)) {
+                if (!fits.test(bytes + Math.min(bytes, budget.limit().reserveBytes()) + ReplyBuffer.WATCHED_BYTES)) {
                     throw Errors.BEYOND_LIMIT;
                 }
             });

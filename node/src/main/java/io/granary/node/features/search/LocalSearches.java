@@ -12,6 +12,7 @@ import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.process.Claimant;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
@@ -34,6 +35,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -196,7 +198,7 @@ final class LocalSearches implements AutoCloseable {
      */
     void search(Request request, SlotQuestion asked, String statistics, Consumer<ByteBuf> done) {
         long timeoutMs = ClientSearch.timeoutMs(request);
-        Search search = new Search(request, asked, statistics, clock.unixMs() + timeoutMs);
+        Search search = new Search(request, asked, statistics, clock.unixMs() + timeoutMs, new AtomicBoolean());
         ByteBuf found = thread.getQueue().isEmpty() ? searchBriefly(search) : null;
         if (found != null) {
             done.accept(found);
@@ -206,8 +208,13 @@ final class LocalSearches implements AutoCloseable {
         searchLater(search, clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs) / 10 * 9, done);
     }
 
-    /** @param endMs when the node that has asked stops waiting. The time in the queue counts, so the searches of the past do not pile up */
-    private record Search(Request request, SlotQuestion asked, String statistics, long endMs) {}
+    /**
+     * A search and its state.
+     *
+     * @param endMs when the node that has asked stops waiting. The time in the queue counts, so the searches of the past do not pile up
+     * @param lackedMemory whether the memory limit has ended the latest attempt
+     */
+    private record Search(Request request, SlotQuestion asked, String statistics, long endMs, AtomicBoolean lackedMemory) {}
 
     /** @param endNanos how long to wait for a new index */
     private void searchLater(Search search, long endNanos, Consumer<ByteBuf> done) {
@@ -222,18 +229,26 @@ final class LocalSearches implements AutoCloseable {
                     }
                     return;
                 }
-                ByteBuf reply;
-                turn.lock();
-                try {
-                    reply = reply(search, SearchCall.ANY_TIME);
-                } finally {
-                    turn.unlock();
+                Claimant claimant = replies.newClaimant();
+                ByteBuf reply = replyInTurn(search);
+                while (search.lackedMemory.getAndSet(false) && claimant.await(0)) {
+                    reply.release();
+                    reply = replyInTurn(search);
                 }
                 done.accept(reply);
             });
         } catch (RejectedExecutionException _) {
             // while the node stops, the others ask its replica
             done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, closed ? reply::nullBulk : () -> reply.error(TOO_MANY))));
+        }
+    }
+
+    private ByteBuf replyInTurn(Search search) {
+        turn.lock();
+        try {
+            return reply(search, SearchCall.ANY_TIME);
+        } finally {
+            turn.unlock();
         }
     }
 
@@ -380,6 +395,11 @@ final class LocalSearches implements AutoCloseable {
             call.begin(request, 0, 0, nowMs);
             replies.withinLimit(() -> NodeSearch.run(call, indexes, served, search.statistics));
         } catch (CommandException failure) {
+            if (LaterReplies.isOwnShortage(failure) && stepsEndNanos != SearchCall.ANY_TIME) {
+                // only the thread for searches can wait for evictions
+                throw SearchCall.LongerException.INSTANCE;
+            }
+            search.lackedMemory.set(LaterReplies.isOwnShortage(failure));
             reply.buffer().rewind(mark);
             reply.error(failure.text());
         } catch (MemoryExhaustedException _) {

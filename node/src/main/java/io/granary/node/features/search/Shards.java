@@ -343,6 +343,7 @@ final class Shards {
         });
         try {
             Part part = part(answer.get(Math.max(0, question.endNanos - clock.nanos()), TimeUnit.NANOSECONDS));
+            question.requireRoom();
             return !waits || confirmed.await(term, question.endNanos) ? part : null;
         } catch (TimeoutException _) {
             return null;
