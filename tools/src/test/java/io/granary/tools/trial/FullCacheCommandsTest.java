@@ -92,7 +92,8 @@ class FullCacheCommandsTest {
             first.prepare(LargeValue.STRING);
             toOld.ask("SET", "imported", "z".repeat(valueBytes()), "EX", "99999");
             first.node.ask("DEL " + ORIGINAL);
-            List<String> operations = List.of("add-node " + second.address() + " " + any, "rebalance " + any + " --use-empty-primaries --yes",
+            List<String> operations = List.of("add-node " + second.address() + " " + any,
+                    "rebalance " + any + " --use-empty-primaries --yes",
                     "check " + any, "backup " + any + " " + backup, "restore " + any + " " + backup + " --replace --ignore-maxmemory",
                     "import " + any + " --from 127.0.0.1:" + old.port() + " --ignore-maxmemory",
                     "reshard " + any + " --from " + any + " --to " + second.address() + " --slots 4000 --yes",
