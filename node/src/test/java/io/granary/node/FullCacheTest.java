@@ -251,6 +251,16 @@ class FullCacheTest {
         }
     }
 
+    @Simulated
+    void aSpilledTransactionHidesNoWritesFromTheLimit() throws IOException {
+        start();
+        fill();
+        client.ask("MULTI");
+        assertThat(client.cli("DEL", LARGE)).isEqualTo("QUEUED");
+        assertThat(IntStream.range(0, 20).mapToObj(i -> client.cli("SET", "large" + i, LARGE.substring(MB)))
+                .filter(reply -> !reply.equals("QUEUED")).findFirst()).get().asString().contains("OOM");
+    }
+
     /** Stores documents of 3 MB in all, and fills the cache with keys that it may evict. */
     private void fillAboveDocuments(String index, String... directives) throws IOException {
         start(Stream.concat(Stream.of("--maxmemory-policy", "volatile-ttl"), Stream.of(directives)).toArray(String[]::new));

@@ -43,7 +43,7 @@ public final class CommandQueue {
     /** The memory for short transactions, from the second one on. The garbage collector frees it. */
     private MemorySegment kept = MemorySegment.NULL;
     private @Nullable Spill spill;
-    /** Whether long requests go straight into the spill. */
+    /** Whether the next request goes straight into the spill if it is long. */
     private boolean bypassesMemory;
     private long otherBytes;
     private boolean usedBefore;
@@ -94,7 +94,7 @@ public final class CommandQueue {
         for (int i = 0; i < request.count(); i++) {
             bytes += Integer.BYTES + request.length(i);
         }
-        if (used + bytes > Math.min(bytesMax - (bypassesMemory ? spilledBytes() : 0), MOST_BYTES)) {
+        if (used + bytes > Math.min(bytesMax - spilledBytes(), MOST_BYTES)) {
             return false;
         }
         if (spill != null && bypassesMemory && bytes > AllocationGate.LARGE_BYTES) {
@@ -104,6 +104,7 @@ public final class CommandQueue {
         } else {
             copy(command, request, (int) bytes, allocator);
         }
+        bypassesMemory = false;
         size++;
         flags |= command.flagBits();
         commonFlags &= command.flagBits();
@@ -202,7 +203,7 @@ public final class CommandQueue {
         }
     }
 
-    /** As {@link #spill}, and lets each further long request bypass the memory. Returns false if the disk refuses that. */
+    /** As {@link #spill}, and lets the next request bypass the memory. Returns false if the disk refuses that. */
     public boolean spillAll(Spill.Source source) {
         spill(source);
         bypassesMemory = spill != null;
