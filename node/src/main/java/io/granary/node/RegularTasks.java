@@ -59,7 +59,7 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
     void start() {
         every(REPLICAS_PERIOD_MS, "replication", node.copies().replicas()::tick);
         SyncCapacity room = node.copies().replication().room();
-        every(SyncCapacity.PERIOD_MS, "the room of a replica", () -> {
+        every(SyncCapacity.PERIOD_MS, "the sync capacity of a replica", () -> {
             room.tick();
             node.peers().cluster().unfit(room.isUnfit());
         });

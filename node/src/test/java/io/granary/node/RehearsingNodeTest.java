@@ -34,7 +34,7 @@ class RehearsingNodeTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(100);
     private static final Length SHORT = new Length(40, TIMEOUT.toMillis());
-    private static final String COMPLETE = "The rehearsal has ended after";
+    private static final String COMPLETE = "The JIT warm-up has ended after";
 
     private final ByteArrayOutputStream log = new ByteArrayOutputStream();
 
@@ -109,7 +109,7 @@ class RehearsingNodeTest {
         assertThat(InfoText.of(client, "server").number("rehearsing")).isOne();
         client.configure("rehearsal", "no");
 
-        assertThat(logAtTheEnd()).contains("The rehearsal has ended early: it was turned off");
+        assertThat(logAtTheEnd()).contains("The JIT warm-up has ended early: it was turned off");
     }
 
     @Test
@@ -142,6 +142,6 @@ class RehearsingNodeTest {
         start(new Length(Integer.MAX_VALUE, 500), List.of());
 
         await().atMost(TIMEOUT).untilAsserted(
-                () -> assertThat(logAtTheEnd()).contains("The rehearsal has ended early: its time is over"));
+                () -> assertThat(logAtTheEnd()).contains("The JIT warm-up has ended early: its time is over"));
     }
 }

@@ -217,7 +217,7 @@ public final class Election {
     private boolean hasSuccessor(Node primary) {
         Node successor = primary.succeededEpoch > primary.configEpoch() && !isManual() ? role.successorExceptHandOvers(primary) : null;
         if (successor != null) {
-            reportDelay(primary, "Node " + successor + " has replaced my master, and I have not heard from it yet.");
+            reportDelay(primary, "Node " + successor + " has replaced my master, and has sent me no message yet.");
         }
         return successor != null;
     }

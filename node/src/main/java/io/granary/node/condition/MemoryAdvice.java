@@ -58,7 +58,7 @@ public record MemoryAdvice(long memoryBytes, boolean limited) {
 
     /** What a higher {@code maxmemory} costs. Continues "the node". */
     public String risk() {
-        return limited ? "has too little room for clients and replicas when it is full" : "may be killed during a full sync";
+        return limited ? "has too little free memory for clients and replicas when it is full" : "may be killed during a full sync";
     }
 
     String warning(long maxmemory) {

@@ -54,7 +54,8 @@ public final class ProcessProblems implements ProblemSource {
         if (condition.halted()) {
             report.addForOwnSlots(Problem.of(ProblemCode.HALTED, Effect.NO_SERVICE, "has stopped after an internal fault"));
         } else if (clock.unixMs() - faults.lastMs() < FAULT_SHOWN_MS) {
-            report.add(Problem.of(ProblemCode.INTERNAL_FAULT, Effect.NONE, "has had an internal fault in the last hour, and goes on"));
+            report.add(Problem.of(ProblemCode.INTERNAL_FAULT, Effect.NONE,
+                    "has had an internal fault in the last hour, and keeps running"));
         }
         if (condition.arriving()) {
             report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ARRIVING, Effect.NO_SERVICE,
@@ -82,7 +83,7 @@ public final class ProcessProblems implements ProblemSource {
         if (!keys.isEmpty()) {
             String named = String.join(", ", keys.subList(0, Math.min(keys.size(), NAMED_KEYS_MAX)))
                     + (keys.size() > NAMED_KEYS_MAX ? " and " + (keys.size() - NAMED_KEYS_MAX) + " more" : "");
-            report.add(Problem.of(ProblemCode.DAMAGED_VALUE, Effect.AT_RISK, "has damaged values, which its snapshots may lack: " + named)
+            report.add(Problem.of(ProblemCode.DAMAGED_VALUE, Effect.AT_RISK, "has corrupt values, which its snapshots may lack: " + named)
                     .fact("keys", keys.size()));
         }
     }

@@ -283,7 +283,7 @@ public final class PeerPorts {
         if (peer.ports == null) {
             log.warning("Cannot learn the ports of " + node.address() + ": " + reason);
             peer.problem = Problem.of(ProblemCode.SENTINEL_PORTS, Effect.AT_RISK,
-                    "cannot send the clients of its Sentinel port to " + node.address() + ", which does not tell its ports ("
+                    "cannot send the clients of its Sentinel port to " + node.address() + ", which does not report its ports ("
                             + reason + ")")
                     .with(List.of(node.address()));
             peer.ports = Map.of();

@@ -11,7 +11,7 @@ public enum ProblemCode {
 
     // ---- the process ----
 
-    HALTED("Start the node again, and pass on the bug report in its log, as SECURITY.md says"),
+    HALTED("Start the node again, and send the bug report in its log, as SECURITY.md says"),
     LOOP_STALLED("Check whether the machine swaps or a command runs for long (SLOWLOG GET)"),
     SHUTTING_DOWN("Wait for its end, or cancel it with SHUTDOWN ABORT"),
     LOADING("Wait until the data are loaded"),
@@ -27,7 +27,7 @@ public enum ProblemCode {
     DAMAGED_VALUE("Remove each such key with DEL or SET at its primary, and report the fault as SECURITY.md says"),
     /** Its fact {@code pause-ms} is the longest recent pause. */
     GC_PAUSE("Let scripts and searches keep fewer values, raise cluster-node-timeout, or start the node with JAVA_OPTS=-XX:+UseZGC"),
-    INTERNAL_FAULT("Pass on the bug report in the node's log, as SECURITY.md says"),
+    INTERNAL_FAULT("Send the bug report in the node's log, as SECURITY.md says"),
 
     // ---- the cluster ----
 
@@ -35,29 +35,29 @@ public enum ProblemCode {
     NO_CLUSTER("Create a cluster, or add the node to one"),
     /** The nodes of the problem are the voters that do not answer. */
     NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, "
-            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+            + "granary fix --fix-with-unreachable-primaries discards the writes that only they have"),
     /**
      * A primary has started again, and may lack data. The nodes of the problem are the replicas that do not answer. If all answer, but none
      * stands for election, its fact {@code successor} is the ID of the one with the most data.
      */
-    AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, granary del-node gives up the writes that only it has. "
-            + "If one runs but is not elected, granary failover --force promotes it, and gives up the writes that it lacks"),
+    AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, granary del-node discards the writes that only it has. "
+            + "If one runs but is not elected, granary failover --force promotes it, and discards the writes that it lacks"),
     /** The first node of the problem is the failed primary, and the others are its replicas. */
     SHARD_FAILED("Start the nodes of the shard. If they are lost for good, "
-            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+            + "granary fix --fix-with-unreachable-primaries discards the writes that only they have"),
     SLOTS_UNOWNED("Give the slots an owner with granary fix, which deletes no key"),
     UNCONFIRMED_SLOTS("Wait some seconds. If it lasts, repair the network between the primaries. If some are lost for good, "
-            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+            + "granary fix --fix-with-unreachable-primaries discards the writes that only they have"),
     NO_LEASE("Repair the network between the primaries, and check that they can write their nodes.conf. "
-            + "If a replica is lost for good, granary del-node gives up the writes that only it has"),
+            + "If a replica is lost for good, granary del-node discards the writes that only it has"),
     ARRIVING("Wait: after 15 seconds, the node serves clients with the users, functions and settings that it knows. "
             + "If it cannot log in at the others, CONFIG SET masterauth with their password ends the wait, and loses no key"),
     /** A replica does not replace its failed primary, which is the node of the problem. */
     NO_ELECTION("Start the primary. If it is lost for good, granary failover --force promotes a replica, "
-            + "and gives up the writes that it lacks"),
+            + "and discards the writes that it lacks"),
     /** Writes wait for the outcome of a hand-over. The node of the problem is the other end. */
     HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network. If they are lost for good, "
-            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+            + "granary fix --fix-with-unreachable-primaries discards the writes that only they have"),
     /** The node of the problem is the other end. Its fact {@code direction} is {@code to} or {@code from}. */
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
     /** With a write quorum, the keys that the source still has do not change. */
@@ -67,8 +67,8 @@ public enum ProblemCode {
     /** The node of the problem is a member at whose address another node answers. */
     ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
     /** The node of the problem is a second process with the ID of a member. Its fact is {@code id}. */
-    DUPLICATE_ID("Stop the second process, or start it with an empty folder. If it shall replace the member, stop both, and start it "
-            + "again; it lacks the writes since its folder was copied"),
+    DUPLICATE_ID("Stop the second process, or start it with an empty directory. To let it replace the member, stop both, and start it "
+            + "again; it lacks the writes since its directory was copied"),
     /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */
     BUS_SECRET("Give all nodes the same cluster-bus-secret"),
     /** The node of the problem runs a release of Granary that is too old to share a cluster with this one. */
@@ -79,19 +79,19 @@ public enum ProblemCode {
     VOTER_LOST("Name another voter in its place with granary voters"),
     /** The nodes of the problem are those for which a change of the voters waits. */
     VOTERS_CHANGING("Start the nodes, or repair the network. If they are lost for good, remove them from the cluster. If they are most "
-            + "voters of a list, granary voters --force gives up the writes that only they have"),
+            + "voters of a list, granary voters --force discards the writes that only they have"),
     /** A standalone server is not served, although its slot is. Its fact {@code server} counts from 1. */
     STANDALONE_UNSERVED("Finish or revert the move of the server's slot"),
 
     // ---- memory and files ----
 
-    AOF_FAILED("Make room on its disk; then it continues by itself"),
-    SAVE_FAILED("Make room on its disk, and run BGSAVE"),
+    AOF_FAILED("Free up space on its disk; then it continues by itself"),
+    SAVE_FAILED("Free up space on its disk, and run BGSAVE"),
     DISK_STALLED("Check the disk of the node. If it stays slow, granary failover replaces a primary, and loses no write"),
-    NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
-    REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
+    NODES_FILE_FAILED("Free up space on its disk; then it continues by itself"),
+    REWRITE_FAILED("Free up space on its disk, and run BGREWRITEAOF"),
     /** Unless writes wait, its facts are {@code free-bytes} and {@code needed-bytes}. */
-    DISK_SCARCE("Make room on its disk, or expand the volume"),
+    DISK_SCARCE("Free up space on its disk, or expand the volume"),
     /** An operator has replaced a data file, and other data count. */
     FILE_UNUSED("To make it count, stop the replicas of the shard and then its primary, delete their data files, give the primary the copy "
             + "under its first name, and start them. Otherwise delete the copy"),
@@ -121,7 +121,7 @@ public enum ProblemCode {
     WRITES_THROTTLED("Give the replica the cores and the network of its primary, or add shards. repl-throttle-lag 0 lets it fall behind"),
     /** The node of the problem is the replica. Its facts are {@code maxmemory} and {@code needed-bytes}. */
     REPLICA_SMALL("Give the replica the maxmemory of its primary"),
-    SYNC_NO_ROOM("Give the node more memory, or a dir on a disk with room for its data and repl-diskless-load auto"),
+    SYNC_NO_ROOM("Give the node more memory, or a dir on a disk with space for its data and repl-diskless-load auto"),
 
     // ---- logins and certificates ----
 
@@ -136,7 +136,7 @@ public enum ProblemCode {
     /** The nodes of the problem, if any, are members that cannot keep {@code cluster-promise}. */
     PROMISE_SHORT("Upgrade or remove the nodes that cannot keep the promise, and run granary promise on"),
     COMPRESSION_REFUSED("Correct what the cause names, or change the directive compression back"),
-    SHARED_STATE_UNSAVED("Make room on its disk; then it continues by itself"),
+    SHARED_STATE_UNSAVED("Free up space on its disk; then it continues by itself"),
     SHARED_STATE_APART("Correct what the cause names; then the nodes exchange their state by themselves"),
     SHARED_STATE_REFUSED("Change the shared value, or the node that cannot use it"),
     /** Its facts are {@code keys} and {@code bytes}. */
@@ -149,18 +149,18 @@ public enum ProblemCode {
 
     // ---- a pair of sites. The facts of each problem are "other", the address of the other site, and "epoch" ----
 
-    SITE_UNCONFIRMED("Start the other site, or repair the line. If it has not taken over, run granary following --open. "
+    SITE_UNCONFIRMED("Start the other site, or restore the connection to it. If it has not taken over, run granary following --open. "
             + "If it has, it will lack the writes that this site then accepts"),
     SITE_CLOSED("Give your applications the address of the other site, and run granary rejoin"),
     /** A planned switch has closed the site. In epoch 0, the pair is being made. */
     SITE_SWITCHING("Wait some seconds. If it lasts, run granary check"),
     /** Its fact {@code state} is that of this site. */
-    OTHER_SITE_SILENT("Start the other site, or repair the line. If it is lost, run granary check"),
+    OTHER_SITE_SILENT("Start the other site, or restore the connection to it. If it is lost, run granary check"),
     /** Its fact {@code state} is that of this site. */
     OTHER_SITE_UNPAIRED("Find out whether the other site has lost its data, and run granary check"),
     STANDBY_MISSING("Run granary rejoin for the other site"),
     /** At the active site, its fact {@code state} says so. */
-    STANDBY_HELD("To keep the keys, run granary take-over --lost at the standby. To give them up, run "
+    STANDBY_HELD("To keep the keys, run granary take-over --lost at the standby. To discard them, run "
             + "granary following --copy-again there"),
     STANDBY_BEHIND("Correct what the cause names; then it continues by itself"),
     STANDBY_COPYING("Wait for the copy"),

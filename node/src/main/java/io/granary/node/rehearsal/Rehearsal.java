@@ -96,12 +96,12 @@ public final class Rehearsal implements Runnable {
             new SystemLimits(Path.of("/")).requireRoom();
             check(2);
             new Acts(real, length.rounds(), this::rest).play();
-            log.notice("The rehearsal has ended after " + elapsedMs() + " ms");
+            log.notice("The JIT warm-up has ended after " + elapsedMs() + " ms");
         } catch (IOException reason) {
-            log.notice("The rehearsal has ended early: " + reason.getMessage());
+            log.notice("The JIT warm-up has ended early: " + reason.getMessage());
         } catch (RuntimeException | Error failure) {
             // The system may have no further threads or address space. An Error that left this thread would end the real node.
-            log.warning("The rehearsal has failed, and the node goes on without it", failure);
+            log.warning("The JIT warm-up has failed, and the node continues without it", failure);
         }
         collectGarbageIfIdle();
         ended = true;

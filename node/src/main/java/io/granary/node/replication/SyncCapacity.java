@@ -104,7 +104,7 @@ public final class SyncCapacity implements ProblemSource {
             shortage = "repl-diskless-load swapdb allows no file";
         } else {
             checkingDisk = true;
-            threads.startVirtual("sync-room", () -> {
+            threads.startVirtual("sync-capacity", () -> {
                 shortage = loading.receive().lackOfRoom();
                 checkingDisk = false;
             });

@@ -82,7 +82,7 @@ public final class ReceivedFile implements AutoCloseable {
         try {
             return !Files.isWritable(folder()) ? "it cannot write to " + folder()
                     : isInMemory() ? "the files of " + folder() + " count as memory"
-                    : spareBytes() < bytes ? "its disk has no room for " + HumanBytes.of(bytes) : "";
+                    : spareBytes() < bytes ? "its disk has no space for " + HumanBytes.of(bytes) : "";
         } catch (IOException failure) {
             return "its disk fails: " + DiskReason.of(failure);
         }

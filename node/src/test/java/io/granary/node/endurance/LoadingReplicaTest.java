@@ -134,7 +134,7 @@ class LoadingReplicaTest {
         cluster.awaitCountedReplicas();
         assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "9mb")).isTrue();
         replica.disk().full(true);
-        awaitProblem("its disk has no room");
+        awaitProblem("its disk has no space");
 
         replica.disk().full(false);
         cluster.await("the warning ends", () -> !problems().contains("sync-no-room"));

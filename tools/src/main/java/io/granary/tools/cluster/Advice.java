@@ -35,7 +35,7 @@ final class Advice {
 
     private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODES_FILE_FAILED, NODE_UNREACHABLE);
 
-    /** The problems whose usual remedy refers to the node that has them: "Make room on its disk". */
+    /** The problems whose usual remedy refers to the node that has them: "Free up space on its disk". */
     private static final Set<ProblemCode> WITH_OWN_REMEDY = Set.of(ProblemCode.HALTED, ProblemCode.SHUTTING_DOWN, AOF_FAILED,
             ProblemCode.FAILOVER_WAITS, ProblemCode.SAVE_FAILED, NODES_FILE_FAILED, ProblemCode.REWRITE_FAILED, ProblemCode.MEMORY_SCARCE,
             ProblemCode.MAXMEMORY_UNREACHABLE, ProblemCode.GROUP_FULL, ProblemCode.WRITES_THROTTLED, ProblemCode.REPLICA_SMALL,
@@ -136,7 +136,7 @@ final class Advice {
                 (node, command) -> survey.caller().command("call", replica.address(), command + " --only-node " + node.address());
         String meet = Stream.of(Formation.meet(replica.address(), replica.self().busPort())).map(String::valueOf)
                 .collect(Collectors.joining(" "));
-        return "If you have removed " + replica.address() + ", stop it. Otherwise a node of its shard has started from an older folder. "
+        return "If you have removed " + replica.address() + ", stop it. Otherwise a node of its shard has started from an older directory. "
                 + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and "
                 + call.apply(primary, meet)
                 + ", and check again. To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and "
@@ -157,7 +157,7 @@ final class Advice {
 
     /** One call reaches one node, or all. */
     private String saveAgain(NodeReport node, NodeProblem problem, String command) {
-        return "Make room on its disk, and run "
+        return "Free up space on its disk, and run "
                 + (survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command));
     }
 
@@ -212,7 +212,7 @@ final class Advice {
     /** The way out for a primary that waits for a replica which never stands for election. The replica needs votes. */
     private Optional<Remedy> promoting(NodeProblem wait) {
         return Optional.ofNullable(wait.facts().get("successor")).flatMap(survey::find).map(replica -> againstVotes().orElse(specific(wait,
-                "To go on with the data of " + replica.address() + ", and give up any write that it lacks, run "
+                "To continue with the data of " + replica.address() + ", and discard any write that it lacks, run "
                         + survey.command("failover", replica.address() + " --force"), replica)));
     }
 

@@ -47,7 +47,7 @@ final class Guesses {
     static NodeProblem aboutBusy(NodeReport node) {
         ProblemCode code = node.contact() instanceof Contact.Busy busy ? busy.cause() : ProblemCode.LOADING;
         return NodeProblem.guess(
-                new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not tell its state: " + node.problem()));
+                new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not report its state: " + node.problem()));
     }
 
     static NodeProblem stateFail(NodeReport node) {

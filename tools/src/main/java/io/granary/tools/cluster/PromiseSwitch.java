@@ -104,7 +104,7 @@ public final class PromiseSwitch {
     static Optional<String> difference(NodeReport node, Promise promise) {
         NodePromise own = NodePromise.of(node).orElse(null);
         if (own == null) {
-            return Optional.of(node.address() + " does not tell its promise: " + (node.reachable() ? node.version() : node.problem()));
+            return Optional.of(node.address() + " does not report its promise: " + (node.reachable() ? node.version() : node.problem()));
         }
         if (own.position() != promise) {
             return Optional.of(node.address() + " has not got the promise of the other nodes, which needs their masterauth");

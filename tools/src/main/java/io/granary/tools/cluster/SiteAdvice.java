@@ -33,12 +33,12 @@ final class SiteAdvice {
                     ? step("Unless granary follow is running, run " + pairing(other, here()))
                     : cause().orElse(step("Wait some seconds. If it lasts although " + other + " is active, run "
                             + survey.command("rejoin", surplus())));
-            case OTHER_SITE_SILENT -> step("Start the site of " + other + ", or repair the line to it; " + withoutOtherSite());
+            case OTHER_SITE_SILENT -> step("Start the site of " + other + ", or restore the connection to it; " + withoutOtherSite());
             case OTHER_SITE_UNPAIRED -> withStranger();
             case STANDBY_MISSING ->
                     step("To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus()));
             case STANDBY_BEHIND -> step("It continues by itself when the cause has ended. To check that site, run " + there("status", ""));
-            case STANDBY_HELD -> step("To keep these keys, run " + atStandby("take-over", "--lost") + "; to give them up, run "
+            case STANDBY_HELD -> step("To keep these keys, run " + atStandby("take-over", "--lost") + "; to discard them, run "
                     + atStandby("following", "--copy-again"));
             case STANDBY_COPYING -> step("Wait for the copy; " + survey.command("following", "") + " shows how far it is");
             case STANDBY_DIFFERS -> lackedPromise()
@@ -76,7 +76,7 @@ final class SiteAdvice {
         String end = survey.command("following", "--stop");
         return switch (state()) {
             case "active" -> step("If it is empty or still the standby, run " + pairing(here(), other)
-                    + "; to go on without a standby, run " + end);
+                    + "; to continue without a standby, run " + end);
             case "unconfirmed" -> step("If it has not taken over, run " + survey.command("following", "--open"));
             default -> Remedy.own("If it has lost its data, run " + survey.command("take-over", "--lost")
                     + "; if it has lost only the login, run " + pairing(other, here()) + "; if it has ended the pair, run " + end);

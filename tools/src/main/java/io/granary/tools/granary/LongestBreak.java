@@ -26,7 +26,7 @@ record LongestBreak(long seconds) {
         Duration time = Duration.ofSeconds(seconds);
         String length = time.toHours() > 1 ? time.toHours() + " hours"
                 : time.toMinutes() > 1 ? time.toMinutes() + " minutes" : Table.counted(seconds, "second", "seconds");
-        return "A break of the line may last " + length
+        return "A network outage may last " + length
                 + " without a new copy, at the recent rate of writes (repl-backlog-size of the active site)";
     }
 }

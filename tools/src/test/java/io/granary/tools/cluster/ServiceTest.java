@@ -143,7 +143,7 @@ class ServiceTest {
     void anAdviceIsGivenOnceForEachStepWhateverItsWords() {
         assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close its clients", "Close its clients")).isEmpty();
         assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close some clients", "Close idle clients")).isEmpty();
-        assertThat(adviceAfterFirstLine(ProblemCode.AOF_FAILED, "Make room", "Make room")).isEqualTo("Make room");
+        assertThat(adviceAfterFirstLine(ProblemCode.AOF_FAILED, "Free it", "Free it")).isEqualTo("Free it");
     }
 
     /** The advice for the second of two nodes that have a problem with one code. */
@@ -166,7 +166,7 @@ class ServiceTest {
     void aRunningReplicaExplainsWhyItDoesNotConfirm() {
         NodeProblem full = risk(ProblemCode.AOF_FAILED, "cannot write");
         assertRefusal(reporting(reporting(twoShards(), 0, noQuorum()), 2, full),
-                " for 8,192 slots: a:7001 waits for b:7003. b:7003 cannot write. Make room on its disk; then it continues by itself");
+                " for 8,192 slots: a:7001 waits for b:7003. b:7003 cannot write. Free up space on its disk; then it continues by itself");
     }
 
     @Test
@@ -311,10 +311,10 @@ class ServiceTest {
     void aNodeThatCannotSaveSaysWhy() {
         assertFirstLine(twoPrimaries("rdb_last_bgsave_status:ok",
                 "rdb_last_bgsave_status:err\nrdb_last_bgsave_error:No space left on device"),
-                "b:7002 may refuse writes, because it could not save its data (No space left on device). Make room on its disk, and run "
-                        + "granary call a:7001 BGSAVE --only-node b:7002");
+                "b:7002 may refuse writes, because it could not save its data (No space left on device). Free up space on its disk, "
+                        + "and run granary call a:7001 BGSAVE --only-node b:7002");
         assertRefusal(twoPrimaries("", "aof_last_write_status:err"),
-                " for 8,192 slots: b:7002 refuses writes, because it cannot write its append-only file. Make room on its disk; then it "
+                " for 8,192 slots: b:7002 refuses writes, because it cannot write its append-only file. Free up space on its disk; then it "
                         + "continues by itself");
     }
 
@@ -322,7 +322,7 @@ class ServiceTest {
     void theDiskOfAReplicaStopsNoWrites() {
         String full = "master_link_status:up\naof_last_write_status:err";
         Survey survey = primaryAndReplica("", full);
-        assertFirstLine(survey, "b:7002 cannot write its append-only file. Make room on its disk; then it continues by itself");
+        assertFirstLine(survey, "b:7002 cannot write its append-only file. Free up space on its disk; then it continues by itself");
         assertThat(findings(telling(survey, full))).extracting(Finding::text).containsExactly(
                 "a:7001 refuses writes, because it cannot write its append-only file", "b:7002 cannot write its append-only file");
 

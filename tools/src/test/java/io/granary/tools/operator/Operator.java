@@ -88,7 +88,7 @@ final class Operator {
         if (advice.contains("Stop the second process")) {
             site.clones().stream().filter(clone -> advice.contains("process at " + clone.address())).forEach(SimulatedServer::kill);
         }
-        if (advice.contains("Make room")) {
+        if (advice.contains("Free up space")) {
             named(advice).forEach(server -> server.fullDisk(false));
         }
         if (advice.contains("Check the disk")) {

@@ -91,8 +91,8 @@ class OtherSystemsTest {
     @Test
     void aNodeWithALimitOfReservedMemoryKeepsItForItself() throws IOException {
         start(List.of(Programs.find("prlimit"), "--data=" + (6L << 30)), "--rehearsal", "yes");
-        await().atMost(TIMEOUT).until(() -> log().contains("The rehearsal has"));
-        assertThat(log()).contains("The rehearsal has ended early: the system limits reserved memory");
+        await().atMost(TIMEOUT).until(() -> log().contains("The JIT warm-up has"));
+        assertThat(log()).contains("The JIT warm-up has ended early: the system limits reserved memory");
     }
 
     @Test

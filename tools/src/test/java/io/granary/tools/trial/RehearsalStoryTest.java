@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Planned changes bring a new process no clients before its rehearsal has ended. The log of the node shows the order. */
 class RehearsalStoryTest extends ClusterStories {
 
-    private static final String ENDED = "The rehearsal has ended";
+    private static final String ENDED = "The JIT warm-up has ended";
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
 

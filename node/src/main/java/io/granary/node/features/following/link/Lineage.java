@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The history of the keys that the cluster has from one link. It decides whether the data of a primary may replace them.
  *
  * <p>A server that restarts without its data offers a snapshot like any other. The cluster may then have the only copy. So a new copy
- * begins by itself only if the primary knows the replication ID of the present one, and has enough of its changes. Otherwise the link is
+ * begins by itself only if the primary knows the replication ID of the current one, and has enough of its changes. Otherwise the link is
  * <i>held</i> until such a primary appears, or the operator allows the new copy.
  *
  * <pre>

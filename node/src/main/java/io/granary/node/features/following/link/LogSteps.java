@@ -22,7 +22,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Set;
 
 /**
- * Sends the replication log of an upstream to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it
+ * Sends the replication log of an upstream to the owners of its keys. A request or transaction whose keys are in one slot goes there as it
  * is. Others are divided ({@link SlotParts}), or calculated ({@link CrossSlotCommands}).
  *
  * <pre>
@@ -72,7 +72,7 @@ final class LogSteps implements AutoCloseable {
     private int database;
     /** Whether the buffer has requests that are not decoded yet. */
     private boolean left;
-    /** Whether the last request took long, because its keys lie in several slots. */
+    /** Whether the last request took long, because it was a cross-slot command. */
     private boolean stops;
 
     // The open transaction: whether there is one, the slot of its keys, and whether it can go there as it is.
