@@ -48,7 +48,7 @@ public final class SimulatorHooks {
     }
 
     /** The boot ID of the machine. */
-    public static String presentMachine() {
+    public static String bootId() {
         return Simulation.current().scheduler().host().bootId();
     }
 

@@ -45,13 +45,13 @@ public enum Threshold {
     /** A replica closes its link. */
     SILENT_PRIMARY("node/replication/PrimaryLink.tick", "getAsLong"),
     /** A replica forgets earlier link failures. */
-    STEADY_LINK("node/replication/ReplicationClient.endLink", "STEADY_MS", 2000),
+    STEADY_LINK("node/replication/ReplicationClient.endLink", "STABLE_MS", 2000),
     /** An unresponsive replica counts as missing. */
     SILENT_REPLICA("node/replication/replicas/WriteQuorumGate.shortfall", "SILENT_SECONDS"),
     /** A stalled replica counts as missing. */
     STUCK_QUORUM("node/replication/replicas/WriteQuorumGate.shortfall", "STUCK_NANOS"),
     /** A primary requests acknowledgements again. */
-    REPEATED_QUESTION("node/replication/replicas/QuorumQuestions.waiting", "PATIENCE_NANOS"),
+    REPEATED_QUESTION("node/replication/replicas/AckBatcher.waiting", "TIMEOUT_NANOS"),
 
     /** The log, snapshot copies and migration changes spill to disk. */
     SPOOLING("node/spool/Spool.isTooLarge", "movableBytesMax", 1),
