@@ -276,9 +276,13 @@ public final class Node implements Server {
 
     /** Stops all commands after a fault: the data in memory may be wrong, so the node neither changes nor saves it. */
     private void halt() {
-        condition.halt();
-        if (copies != null) {
-            copies.persistence().snapshots().halt();
+        try {
+            condition.halt();
+        } finally {
+            // also if the heap is full
+            if (copies != null) {
+                copies.persistence().snapshots().halt();
+            }
         }
     }
 

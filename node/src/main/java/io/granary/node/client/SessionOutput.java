@@ -170,7 +170,7 @@ final class SessionOutput {
     /** Bytes that the socket has not taken. From any thread. */
     long waitingBytes() {
         ChannelOutboundBuffer pending = context.channel().unsafe().outboundBuffer();
-        return pending == null ? 0 : pending.totalPendingWriteBytes() + (outlet == null ? 0 : outlet.bytes());
+        return (pending == null ? 0 : pending.totalPendingWriteBytes()) + (outlet == null ? 0 : outlet.bytes());
     }
 
     /** Whether the client has begun to read a reply, or has read more of it, since the last call. Only one thread may call this. */

@@ -168,6 +168,21 @@ class GatheredRepliesTest {
     }
 
     @Test
+    void aClosedConnectionIsGatheredOnlyOnce() throws Exception {
+        Client client = new Client();
+        ByteBuf push = Unpooled.copiedBuffer("push", US_ASCII);
+        inOneTurn(() -> {
+            client.context.close();
+            client.push(push, true);
+            // A second entry for the connection would never leave the queue.
+            assertThat(client.output.waitingBytes()).isEqualTo(push.readableBytes());
+            client.push(push, true);
+        });
+        inOneTurn(() -> assertThat(client.output.waitingBytes()).isZero());
+        assertThat(push.release()).isTrue();
+    }
+
+    @Test
     void bytesThatAFullSocketDoesNotTakeFollowInOrder() throws Exception {
         Client client = new Client();
         StringBuilder all = new StringBuilder();
