@@ -24,6 +24,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import java.util.List;
+import java.util.Locale;
 
 /** The commands for Count-Min sketches. */
 public final class CountMinCommands {
@@ -35,18 +36,18 @@ public final class CountMinCommands {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.CMS,
-        Command.of("CMS.INITBYDIM", "key width:integer depth:integer", CountMinCommands::createByDimensions)
+        Command.of("CMS.INITBYDIM", "key width:integer depth:integer [CELL_SIZE size:integer]", CountMinCommands::createByDimensions)
                 .doc("2.0.0", FOR_COUNTERS, "Creates a Count-Min sketch with this number of counters.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
                 .since(FeatureLevel.V0_6_0),
-        Command.of("CMS.INITBYPROB", "key error:double probability:double", CountMinCommands::createByProbability)
+        Command.of("CMS.INITBYPROB", "key error:double probability:double [CELL_SIZE size:integer]", CountMinCommands::createByProbability)
                 .doc("2.0.0", FOR_COUNTERS, "Creates a Count-Min sketch that exceeds an error only with this probability.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
                 .since(FeatureLevel.V0_6_0),
         Command.of("CMS.INCRBY", "key item:string increment:integer [item:string increment:integer ...]", CountMinCommands::increment)
-                .doc("2.0.0", FOR_ITEMS, "Increases the counts of items in a Count-Min sketch.")
+                .doc("2.0.0", FOR_ITEMS, "Increases or decreases the counts of items in a Count-Min sketch.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
                 .since(FeatureLevel.V0_6_0),
@@ -104,7 +105,24 @@ public final class CountMinCommands {
         return fraction;
     }
 
+    private static long cellBytes(SlotCall call) {
+        if (call.argc() == 4) {
+            return CountMinHeader.USUAL_CELL_BYTES;
+        }
+        if (!call.is(4, "CELL_SIZE")) {
+            throw new CommandException("CMS: unknown argument");
+        }
+        if (!Arguments.isInteger(call.request(), 5) || !CountMinHeader.isCellSize(call.integerArg(5))) {
+            throw new CommandException("CMS: CELL_SIZE must be 1, 2, 4 or 8");
+        }
+        call.require(FeatureLevel.V0_7_0);
+        return call.integerArg(5);
+    }
+
     private static void requireNoKey(SlotCall call) {
+        if (call.argc() != 4 && call.argc() != 6) {
+            throw Errors.wrongArity(call.request().toText(0).toLowerCase(Locale.ROOT));
+        }
         if (call.lookupWrite(1) != SlotStore.NONE) {
             throw new CommandException("CMS: key already exists");
         }
@@ -114,7 +132,7 @@ public final class CountMinCommands {
         if (depth < 1 || width > Long.MAX_VALUE / depth) {
             throw new CommandException("CMS: invalid init arguments");
         }
-        Header header = new CountMinHeader(call.buffer(SketchValue.HEADER_BUFFER)).begin(width, depth);
+        Header header = new CountMinHeader(call.buffer(SketchValue.HEADER_BUFFER)).begin(width, depth, cellBytes(call));
         SketchValue.create(call, ValueType.COUNT_MIN, header, NO_MEMORY);
         call.changed(1, null);
         call.reply().ok();
@@ -128,17 +146,26 @@ public final class CountMinCommands {
         }
         CountMinSketch sketch = new CountMinSketch(call, 1, call.lookupWrite(1));
         for (int i = 2; i < call.argc(); i += 2) {
-            if (Arguments.integer(call.request(), i + 1, BAD_NUMBER) < 0) {
-                throw new CommandException("CMS: Number cannot be negative");
+            long increment = Arguments.integer(call.request(), i + 1, BAD_NUMBER);
+            if (increment == Long.MIN_VALUE) {
+                throw new CommandException("CMS: invalid increment");
+            }
+            if (increment < 0) {
+                call.require(FeatureLevel.V0_7_0);
             }
             sketch.own(i);
         }
         call.reply().array(call.argc() / 2 - 1L);
         for (int i = 2; i < call.argc(); i += 2) {
-            long count = sketch.add(i, call.integerArg(i + 1));
+            long increment = call.integerArg(i + 1);
+            // Redis 8.12 skips an increment that does not fit. What earlier versions know keeps their meaning, which is in stored logs.
+            boolean saturates = increment >= 0 && sketch.header().cellBytes() == CountMinHeader.USUAL_CELL_BYTES;
+            boolean applied = saturates || sketch.fits(i, increment);
+            long count = applied ? sketch.add(i, increment) : 0;
+            boolean failed = !applied || (saturates && count == sketch.header().countMax());
             // The request is replicated nevertheless. An error would end the replication.
-            if (count == CountMinSketch.COUNT_MAX && !call.settings().streamed()) {
-                call.reply().error("CMS: INCRBY overflow");
+            if (failed && !call.settings().streamed()) {
+                call.reply().error(increment < 0 ? "CMS: INCRBY underflow" : "CMS: INCRBY overflow");
             } else {
                 call.reply().integer(count);
             }
@@ -163,9 +190,14 @@ public final class CountMinCommands {
 
     private static void info(SlotCall call) {
         CountMinHeader header = new CountMinSketch(call, 1, call.lookupRead(1)).header();
-        call.reply().map(3);
+        // Redis 8.8 has no field for the size
+        boolean sized = header.cellBytes() != CountMinHeader.USUAL_CELL_BYTES;
+        call.reply().map(sized ? 4 : 3);
         SketchCommands.fact(call, "width", header.width());
         SketchCommands.fact(call, "depth", header.depth());
         SketchCommands.fact(call, "count", header.total());
+        if (sized) {
+            SketchCommands.fact(call, "cell_size", header.cellBytes());
+        }
     }
 }

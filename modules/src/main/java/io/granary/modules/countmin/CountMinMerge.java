@@ -1,7 +1,9 @@
 package io.granary.modules.countmin;
 
+import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.slots.memory.Layouts.SHORT;
 
 import io.granary.modules.sketch.SketchCommands;
 import io.granary.slots.command.Arguments;
@@ -27,6 +29,8 @@ final class CountMinMerge {
     private final SlotCall call;
     private final long width;
     private final long depth;
+    private final int cellBytes;
+    private final long countMax;
     private final int sources;
     private final boolean weighted;
 
@@ -36,6 +40,8 @@ final class CountMinMerge {
         CountMinHeader destination = new CountMinSketch(call, 1, call.lookupWrite(1)).header();
         width = destination.width();
         depth = destination.depth();
+        cellBytes = destination.cellBytes();
+        countMax = destination.countMax();
         long count = Arguments.integer(call.request(), 2, BAD_NUMKEYS);
         if (count <= 0) {
             throw new CommandException("CMS: Number of keys must be positive");
@@ -51,6 +57,9 @@ final class CountMinMerge {
             CountMinHeader source = new CountMinSketch(call, key, call.lookupRead(key)).header();
             if (source.width() != width || source.depth() != depth) {
                 throw new CommandException("CMS: width/depth is not equal");
+            }
+            if (source.cellBytes() != cellBytes) {
+                throw new CommandException("CMS: cell size is not equal");
             }
         }
     }
@@ -76,7 +85,7 @@ final class CountMinMerge {
         for (long first = 0; first < counters; first += PIECE_COUNTERS) {
             long count = Math.min(PIECE_COUNTERS, counters - first);
             MemorySegment sums = sums(first, count);
-            open(1).bytes().write(destination.header().length() + first * Integer.BYTES, sums, 0, count * Integer.BYTES);
+            open(1).bytes().write(destination.header().length() + first * cellBytes, sums, 0, count * cellBytes);
         }
     }
 
@@ -93,25 +102,43 @@ final class CountMinMerge {
 
     /** The new values of some counters, as they lie in a sketch. */
     private MemorySegment sums(long first, long count) {
-        MemorySegment counters = call.buffer(COUNTERS_BUFFER).resize(count * Integer.BYTES);
+        MemorySegment counters = call.buffer(COUNTERS_BUFFER).resize(count * cellBytes);
         MemorySegment sums = call.buffer(SUMS_BUFFER).resize(count * Long.BYTES);
         for (int key = FIRST_SOURCE; key < FIRST_SOURCE + sources; key++) {
             CountMinSketch source = open(key);
-            source.bytes().read(source.header().length() + first * Integer.BYTES, counters, 0, count * Integer.BYTES);
+            source.bytes().read(source.header().length() + first * cellBytes, counters, 0, count * cellBytes);
             long weight = weight(key);
             for (long i = 0; i < count; i++) {
                 long before = key == FIRST_SOURCE ? 0 : sums.getAtIndex(LONG, i);
-                sums.setAtIndex(LONG, i, add(before, Integer.toUnsignedLong(counters.getAtIndex(INT, i)), weight));
+                sums.setAtIndex(LONG, i, add(before, get(counters, i), weight));
             }
         }
         for (long i = 0; i < count; i++) {
             long sum = sums.getAtIndex(LONG, i);
-            if (sum < 0 || sum > CountMinSketch.COUNT_MAX) {
+            if (sum < 0 || sum > countMax) {
                 throw OVERFLOW;
             }
-            counters.setAtIndex(INT, i, (int) sum);
+            set(counters, i, sum);
         }
         return counters;
+    }
+
+    private long get(MemorySegment counters, long index) {
+        return switch (cellBytes) {
+            case Integer.BYTES -> Integer.toUnsignedLong(counters.getAtIndex(INT, index));
+            case Long.BYTES -> counters.getAtIndex(LONG, index);
+            case Short.BYTES -> Short.toUnsignedLong(counters.getAtIndex(SHORT, index));
+            default -> Byte.toUnsignedLong(counters.get(BYTE, index));
+        };
+    }
+
+    private void set(MemorySegment counters, long index, long count) {
+        switch (cellBytes) {
+            case Integer.BYTES -> counters.setAtIndex(INT, index, (int) count);
+            case Long.BYTES -> counters.setAtIndex(LONG, index, count);
+            case Short.BYTES -> counters.setAtIndex(SHORT, index, (short) count);
+            default -> counters.set(BYTE, index, (byte) count);
+        }
     }
 
     /** A sum may be negative on the way, because weights may be. */

@@ -125,6 +125,7 @@ public final class DumpCommands {
         }
         long expiryMs = expiryMs(call, options);
         try (RdbValue value = value(call)) {
+            call.require(value.level());
             if (!value.isInParts()) {
                 requireOfReplicas(call, value.type(), Encoding.ofKind(kind(call, value)));
             }

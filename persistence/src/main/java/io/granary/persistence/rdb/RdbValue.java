@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackBuilder;
@@ -150,6 +151,11 @@ public final class RdbValue implements AutoCloseable {
 
     public ValueType type() {
         return type;
+    }
+
+    /** The feature level that a replica needs to read the same bytes, beyond that of the type. */
+    public FeatureLevel level() {
+        return format.since(rdbType);
     }
 
     /** The number of entries of a value that is read in parts, as the RDB states it. */

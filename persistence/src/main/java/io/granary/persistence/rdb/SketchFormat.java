@@ -22,7 +22,7 @@ abstract class SketchFormat implements ModuleFormat {
     private final String name;
 
     /**
-     * @param encoding the newest encoding, which this class writes
+     * @param encoding the newest encoding
      * @param name of the type in messages
      */
     SketchFormat(ValueType type, int encoding, String name) {
@@ -65,6 +65,11 @@ abstract class SketchFormat implements ModuleFormat {
 
     final void begin(RdbOutput out) throws IOException {
         out.collected().clear();
+        writeId(out);
+    }
+
+    /** Writes the name of the type with the newest encoding. A type whose encoding depends on the value does so later. */
+    void writeId(RdbOutput out) throws IOException {
         out.length(ModuleData.id(module(), encoding));
     }
 

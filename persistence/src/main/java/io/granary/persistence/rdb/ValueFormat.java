@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackDialect;
@@ -39,6 +40,11 @@ interface ValueFormat {
     default int rdbType(Encoding encoding, int version, MemorySegment bytes, long offset, long length) {
         boolean listpack = encoding != Encoding.INTSET && encoding.isCompact();
         return rdbType(listpack && ListpackDialect.differFor(bytes, offset, length) ? encoding.hashtable() : encoding, version);
+    }
+
+    /** The feature level that a reader of this type number needs, beyond that of the value's type. */
+    default FeatureLevel since(int rdbType) {
+        return FeatureLevel.REDIS;
     }
 
     /** Writes a value after its type and its key. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.modules.DataTypes;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.Arena;
@@ -66,6 +67,21 @@ class SketchFormatsTest {
     @ValueSource(strings = {CUCKOO, COUNT_MIN, T_DIGEST})
     void aValueIsWrittenAsRedisWritesIt(String payload) throws RdbException {
         assertThat(rewritten(payload)).isEqualTo(payload);
+    }
+
+    /** Redis 8.12 writes every sketch in encoding 1, which Redis 8.8 and Granary 0.6.0 refuse. */
+    @Test
+    void aCountMinSketchGetsEncoding1OnlyForAnUnusualCellSize() throws RdbException {
+        String start = "078108c4a4f9360f1001" + "0202" + "0202" + "024131";
+        assertThat(rewritten(start + "0204" + COUNT_MIN.substring(start.length()))).isEqualTo(COUNT_MIN);
+        String narrow = start + "0202" + "0508" + "3101000005002c01" + "00";
+        assertThat(rewritten(narrow)).isEqualTo(narrow);
+        try (RdbValue value = read(narrow)) {
+            assertThat(value.level()).isEqualTo(FeatureLevel.V0_7_0);
+        }
+        for (String invalid : List.of("02000510" + "00".repeat(16), "0203050c" + "00".repeat(12), "02080520" + "ff".repeat(32))) {
+            assertThatThrownBy(() -> rewritten(start + invalid + "00")).hasMessageContaining("damaged");
+        }
     }
 
     @Test
