@@ -14,10 +14,11 @@ package io.granary.gossip;
  * @param preferredZone cluster-preferred-zone: where primaries should run; empty for no preference
  * @param priority replica-priority: see {@link ReplicaPriority}
  * @param validityChosen whether the operator has set {@code validityFactor}
+ * @param noFailoverIfEmpty cluster-replica-no-failover if-empty
  */
 public record ReplicaSettings(
         long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
-        boolean writeQuorum, String preferredZone, int priority, boolean validityChosen) {
+        boolean writeQuorum, String preferredZone, int priority, boolean validityChosen, boolean noFailoverIfEmpty) {
 
     private static final long DEFAULT_VALIDITY_FACTOR = 10;
 
@@ -30,7 +31,7 @@ public record ReplicaSettings(
             long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
             boolean writeQuorum, String preferredZone) {
         this(validityFactor, noFailover, migrationBarrier, allowMigration, pingPeriodMs, writeQuorum, preferredZone,
-                ReplicaPriority.DEFAULT, false);
+                ReplicaPriority.DEFAULT, false, false);
     }
 
     /** Without a write quorum and a preferred zone. */

@@ -29,7 +29,7 @@ final class DataAge {
         ReplicaSettings settings = state.settings.replicas();
         ReplicationStatus own = state.data.replication();
         if (settings.validityFactor() == 0) {
-            return true;
+            return own.synced() || !settings.noFailoverIfEmpty();
         }
         if (!own.synced()) {
             return false;

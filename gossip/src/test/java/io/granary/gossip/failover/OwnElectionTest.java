@@ -14,6 +14,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.Output;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Peer;
@@ -405,6 +406,21 @@ final class OwnElectionTest {
         subject.pass(200);
         assertTrue(requests().isEmpty());
         subject.give(new Input.Reconfigured(settings(ReplicaSettings.DEFAULT)));
+        subject.pass(200);
+        assertFalse(requests().isEmpty());
+    }
+
+    @Test
+    void ifEmptyKeepsAnUnsyncedReplicaFromStandingWithoutAValidityFactor() {
+        subject.give(new Input.Reconfigured(
+                settings(new ReplicaSettings(0, false, 1, true, 10_000, false, "", ReplicaPriority.DEFAULT, true, true))));
+        subject.give(new Input.Replicated(new ReplicationStatus(100, 0, false, true)));
+        sibling.offset = 0;
+        primaryFails();
+        sibling.pong();
+        subject.pass(200);
+        assertTrue(requests().isEmpty());
+        subject.give(new Input.Reconfigured(settings(new ReplicaSettings(0, false, 1, true, 10_000))));
         subject.pass(200);
         assertFalse(requests().isEmpty());
     }

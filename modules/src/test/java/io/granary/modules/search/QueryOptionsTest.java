@@ -224,6 +224,16 @@ class QueryOptionsTest {
     }
 
     @Test
+    void hnswAcceptsTheQuantizationOfRedisAndKeepsFullPrecision() {
+        String schema = " SCHEMA v VECTOR HNSW 10 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 TRAINING_THRESHOLD 0 COMPRESSION ";
+        assertThat(ask("FT.CREATE i" + schema + "LVQ8")).contains("COMPRESSION: Invalid argument");
+        given("FT.CREATE i" + schema + "SQ8", "HSET a v aaa@", "HSET b v aaa?");
+        finds("'*=>[KNN 1 @v $v]' PARAMS 2 v baa?", "b");
+        server.replicaLevel(FeatureLevel.V0_6_0);
+        assertThat(send("FT.CREATE j" + schema + "SQ8").isError()).isTrue();
+    }
+
+    @Test
     void whatEarlierVersionsAcceptedIsStillAccepted() {
         given("FT.CREATE i SCHEMA '' TAG x\0y TAG t TEXT g TAG", "FT.ALTER i SCHEMA ADD m TAG NOINDEX INDEXMISSING",
                 "HSET a t pan g us$5,''", "HSET b t pot");

@@ -21,7 +21,7 @@ final class DatabaseRule {
     /** Commands that need all databases. */
     private static final Set<String> FOR_ALL = Set.of(
             "FLUSHALL", "CLUSTER MIGRATESLOTS", "CLUSTER CANCELSLOTMIGRATIONS", "CLUSTER FOLLOW", "CLUSTER FOLLOWED",
-            "CLUSTER FLUSHSLOT", "UNDO FLUSHALL", "COMPRESSION SLOTS", "COMPRESSION TRAIN");
+            "CLUSTER FLUSHSLOT", "TRIMSLOTS", "UNDO FLUSHALL", "COMPRESSION SLOTS", "COMPRESSION TRAIN");
     private static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
     private static final CommandException NO_NUMBER = Errors.err("value is not an integer or out of range");
 

@@ -1,19 +1,14 @@
 package io.granary.node.acl;
 
+import io.granary.node.config.Directive;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 
 /** Finds arguments that must not appear in logs and MONITOR: passwords. */
 public final class Redaction {
-
-    private static final Set<String> SECRET_DIRECTIVES =
-            Set.of("requirepass", "masterauth", "primaryauth", "masteruser", "primaryuser", "tls-key-file-pass",
-                    "tls-client-key-file-pass", "sentinel-requirepass", "cluster-bus-secret", "previous-password");
 
     /** The first words of the commands that {@link #of} knows. */
     private static final List<String> WITH_SECRETS = List.of("AUTH", "ACL", "CLUSTER", "HELLO", "MIGRATE", "CONFIG", "COMMAND");
@@ -33,6 +28,7 @@ public final class Redaction {
             case "HELLO" -> ofHello(request);
             case "MIGRATE" -> ofMigrate(request);
             case "CLUSTER FOLLOW" -> ofFollow(request);
+            case "CLUSTER MIGRATESLOTS" -> afterAuth(request);
             case "CONFIG SET" -> ofConfigSet(request);
             case "ACL DRYRUN" -> ofNamedCommand(request, 3);
             case "COMMAND GETKEYS", "COMMAND GETKEYSANDFLAGS" -> ofNamedCommand(request, 2);
@@ -74,11 +70,13 @@ public final class Redaction {
         return secret;
     }
 
-    /** {@code CLUSTER FOLLOW START host port ... AUTH username password}. A request with a wrong syntax may have AUTH anywhere. */
+    /** {@code CLUSTER FOLLOW START host port ... AUTH username password}. */
     private static BitSet ofFollow(Request request) {
-        if (request.count() > 4 && request.is(2, "ACCEPT")) {
-            return from(4, request.count());
-        }
+        return request.count() > 4 && request.is(2, "ACCEPT") ? from(4, request.count()) : afterAuth(request);
+    }
+
+    /** A request with a wrong syntax may have AUTH anywhere. */
+    private static BitSet afterAuth(Request request) {
         BitSet secret = new BitSet(request.count());
         for (int i = 2; i < request.count(); i++) {
             if (request.is(i, "AUTH")) {
@@ -95,7 +93,7 @@ public final class Redaction {
                 // without quotes, the second secret is an argument of its own
                 secret.set(i + 2);
             }
-            if (SECRET_DIRECTIVES.contains(request.toText(i).toLowerCase(Locale.ROOT))) {
+            if (Directive.isSecret(request.toText(i))) {
                 secret.set(i + 1);
             }
         }

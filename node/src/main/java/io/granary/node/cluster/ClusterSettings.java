@@ -24,7 +24,8 @@ final class ClusterSettings {
             "port", "tls-port", "cluster-node-timeout",
             "cluster-announce-port", "cluster-announce-tls-port", "cluster-announce-bus-port",
             "cluster-announce-client-port", "cluster-announce-client-tls-port",
-            "cluster-replica-validity-factor", "cluster-migration-barrier", "repl-ping-replica-period", "replica-priority");
+            "cluster-replica-validity-factor", "cluster-migration-barrier", "repl-ping-replica-period", "replica-priority",
+            "cluster-replica-priority");
     private static final List<String> FLAGS = List.of(
             "cluster-require-full-coverage", "cluster-replica-no-failover", "cluster-allow-replica-migration", "tls-cluster",
             "tls-replication");
@@ -76,12 +77,16 @@ final class ClusterSettings {
                 !configuration.choice("cluster-write-quorum").is("no"),
                 text("cluster-preferred-zone"),
                 priority(),
-                configuration.number("cluster-replica-validity-factor").isChosen());
+                configuration.number("cluster-replica-validity-factor").isChosen(),
+                configuration.flag("cluster-replica-no-failover").raw().equals("if-empty"));
     }
 
     private int priority() {
         int configured = (int) number("replica-priority");
-        return unfit && configured != ReplicaPriority.NEVER ? Integer.MAX_VALUE : configured;
+        if (configured == ReplicaPriority.NEVER) {
+            return configured;
+        }
+        return unfit ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, configured + number("cluster-replica-priority"));
     }
 
     /** Sets whether this replica tells the last priority in place of its own. Returns whether that is a change. For one thread. */

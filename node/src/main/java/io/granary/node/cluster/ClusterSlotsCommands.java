@@ -65,6 +65,7 @@ public final class ClusterSlotsCommands {
                         .doc("7.0.0", "O(N), N slots in the ranges.", "Sets hash slot ranges as unbound for a node.")
                         .flags(ADMIN, STALE, NO_ASYNC_LOADING),
                 flushSlot.row(),
+                flushSlot.trimRow(),
                 Command.of("CLUSTER FLUSHSLOTS", "", services.inCluster(this::flushSlots))
                         .doc("3.0.0", "O(1)", "Deletes all slots information from a node.")
                         .flags(ADMIN, STALE, NO_ASYNC_LOADING),
@@ -103,10 +104,15 @@ public final class ClusterSlotsCommands {
         if (request.count() % 2 == 1) {
             throw Errors.wrongArity(command);
         }
+        return slotsOfRanges(request, 2);
+    }
+
+    /** The slots of the pairs of arguments from an index on. */
+    static int[] slotsOfRanges(Request request, int from) {
         // one more than there are: then some are named twice, which is refused whatever else is named
         int[] slots = new int[Slot.COUNT + 1];
         int count = 0;
-        for (int i = 2; i < request.count(); i += 2) {
+        for (int i = from; i < request.count(); i += 2) {
             int first = slot(request, i);
             int last = slot(request, i + 1);
             if (first > last) {

@@ -10,6 +10,7 @@ import static io.granary.slots.command.CommandFlag.WRITE;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.routing.Route;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * CLUSTER FLUSHSLOT: deletes the keys of one slot. Replicas, the append-only file and the target of a slot move get the
- * keys in a DEL for each step, because only Valkey 9 knows the command. The keys of the standalone server inside the cluster stay.
+ * keys in a DEL for each step, because only Valkey 9 knows the command. TRIMSLOTS of Redis 8 does the same for slots that this node
+ * does not serve. The keys of the standalone server inside the cluster stay.
  */
 final class FlushSlotCommand {
 
@@ -48,6 +50,43 @@ final class FlushSlotCommand {
                                 + "other clients are served meanwhile, and another node than the owner answers with MOVED.")
                 .flags(ADMIN, WRITE, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI, WHOLE_KEYSPACE)
                 .categories(AclCategory.KEYSPACE);
+    }
+
+    Command<SlotCall> trimRow() {
+        return Command.of("TRIMSLOTS", "RANGES numranges startslot endslot [startslot endslot ...]", services.inCluster(this::trim))
+                .group(Group.SERVER)
+                .doc("8.4.0", "O(N) where N is the number of keys in the slots",
+                        "Removes the keys of slots that have no owner. The node removes those of another node's slots by itself. "
+                                + "Unlike in Redis, it is not allowed in transactions and scripts.")
+                .flags(WRITE, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI, WHOLE_KEYSPACE)
+                .categories(AclCategory.KEYSPACE, AclCategory.DANGEROUS);
+    }
+
+    private void trim(SlotCall call) {
+        if (!call.is(1, "RANGES")) {
+            throw Errors.err("missing ranges argument");
+        }
+        if (call.argc() % 2 == 0 || call.integerArg(2) != (call.argc() - 3) / 2) {
+            throw Errors.err("invalid number of ranges");
+        }
+        SlotSet slots = SlotSet.of(ClusterSlotsCommands.slotsOfRanges(call.request(), 3));
+        ClusterView view = services.view();
+        SlotSet served = slots.and(view.ownedBy(view.myself()));
+        if (!served.isEmpty()) {
+            throw Errors.err("the slot " + served.next(0) + " is served by this node");
+        }
+        Flush begun = call.progress() instanceof Flush paused ? paused : null;
+        for (int slot = slots.next(begun == null ? 0 : begun.slot); slot >= 0; slot = slots.next(slot + 1)) {
+            // keys in the slot of another node are being imported, or LostSlots deletes them when that is safe
+            if (view.owner(slot) == null && view.importingFrom(slot) == null) {
+                Flush flush = begun != null && begun.slot == slot ? begun : new Flush(slot, true);
+                while (flush.step(call)) {
+                    call.pause(flush);
+                }
+            }
+        }
+        call.repeatNothing();
+        call.reply().ok();
     }
 
     /** Each step runs with the locks of all slots, as every command that changes the keyspace as a whole. */

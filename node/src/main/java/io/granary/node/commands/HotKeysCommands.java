@@ -9,6 +9,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.gossip.ClusterView;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ObservedCalls;
+import io.granary.node.metrics.HotKeyWindows;
 import io.granary.node.metrics.HotKeys;
 import io.granary.node.system.Machine;
 import io.granary.resp.ReplyWriter;
@@ -69,8 +70,8 @@ public final class HotKeysCommands {
                         .doc("8.6.0", "Depends on subcommand.", "A container for hotkeys tracking commands."),
                 Command.of("HOTKEYS GET", "", this::get)
                         .doc("8.6.0", "O(K) where K is the number of hotkeys returned.",
-                                "Returns lists of top K hotkeys depending on metrics chosen in HOTKEYS START command. The "
-                                        + "HOTKEYS of Valkey 9.2 has another reply.")
+                                "Returns lists of top K hotkeys depending on metrics chosen in HOTKEYS START command. Without such a "
+                                        + "session, and with `hotkeys-top-k`, the reply is that of Valkey 9.2.")
                         .flags(ADMIN, NOSCRIPT)
                         .tips("nondeterministic_output", "request_policy:special", "response_policy:special"),
                 Command.of("HOTKEYS HELP", "", (NodeCall call) -> HELP.write(call.request(), call.reply()))
@@ -121,6 +122,7 @@ public final class HotKeysCommands {
             throw Errors.err("hotkey tracking session in progress, stop tracking first");
         }
         session = null;
+        calls.resetWindows();
         call.reply().ok();
     }
 
@@ -128,7 +130,7 @@ public final class HotKeysCommands {
         ReplyWriter reply = call.reply();
         HotKeys current = session;
         if (current == null) {
-            reply.nullBulk();
+            rates(call);
             return;
         }
         HotKeys.Options options = current.options();
@@ -159,6 +161,25 @@ public final class HotKeysCommands {
         }
         if (options.bytes()) {
             keys(reply, "by-net-bytes", current.byBytes(), 1);
+        }
+    }
+
+    /** The reply of Valkey 9.2. */
+    private void rates(NodeCall call) {
+        ReplyWriter reply = call.reply();
+        HotKeyWindows windows = calls.windows();
+        if (windows == null) {
+            reply.nullBulk();
+            return;
+        }
+        List<HotKeyWindows.Rate> rates = windows.rates(call.nowMs());
+        reply.array(rates.size());
+        for (HotKeyWindows.Rate rate : rates) {
+            reply.map(3);
+            reply.bulk("key");
+            reply.bulk(rate.key());
+            field(reply, "db", call.keyspace().numbers().forClients(rate.database()));
+            field(reply, "qps", rate.perSecond());
         }
     }
 

@@ -39,6 +39,11 @@ final class ClampedNumber implements NumberSyntax {
     }
 
     @Override
+    public Type type() {
+        return number.type();
+    }
+
+    @Override
     public String shape() {
         String highest = most == Long.MAX_VALUE ? "" : " and at most " + most;
         return number.shape() + "; clamped to at least " + least + highest;

@@ -54,8 +54,9 @@ final class ClusterDirectives {
                     "A replica does not start an election if it has been disconnected for more than this many node timeouts; 0 for no "
                             + "limit. With named voters or a write quorum, this is a hard limit only if you set it explicitly.")
                     .alias("cluster-slave-validity-factor").softDefault().effective(),
-            flag("cluster-replica-no-failover", false,
-                    "Prevents this replica from failing over automatically.").alias("cluster-slave-no-failover")
+            Directive.of("cluster-replica-no-failover", YesNo.or("if-empty"), "no",
+                    "Prevents this replica from failing over automatically. With `if-empty`, a replica that has never completed a sync "
+                            + "does not, even with `cluster-replica-validity-factor 0`.").alias("cluster-slave-no-failover")
                     .effective().ofNode(),
             choice(Promise.DIRECTIVE, "off",
                     "Strong consistency. `on` and `zones` enable a write quorum, linearizable reads and replica "

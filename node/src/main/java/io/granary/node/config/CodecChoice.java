@@ -31,6 +31,11 @@ record CodecChoice(OneOf words, Function<String, @Nullable Codec> meaning) imple
     }
 
     @Override
+    public Type type() {
+        return words.type();
+    }
+
+    @Override
     public String shape() {
         return words.shape();
     }

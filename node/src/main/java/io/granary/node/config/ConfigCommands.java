@@ -5,6 +5,7 @@ import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
@@ -14,7 +15,9 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** CONFIG and its subcommands. */
 public final class ConfigCommands {
@@ -22,6 +25,8 @@ public final class ConfigCommands {
     private static final HelpText HELP = new HelpText(
             "GET <pattern>",
             "    Return parameters matching the glob-like <pattern> and their values.",
+            "INFO <pattern> [<pattern> ...]",
+            "    Return the types, flags and valid values of the matching parameters.",
             "SET <directive> <value>",
             "    Set the configuration <directive> to <value>.",
             "RESETSTAT",
@@ -74,6 +79,10 @@ public final class ConfigCommands {
                 Command.<SlotCall>of("CONFIG HELP", "", call -> HELP.write(call.request(), call.reply()))
                         .doc("5.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
+                Command.<SlotCall>of("CONFIG INFO", "parameter [parameter ...]", this::info)
+                        .doc("Valkey 9.2.0", "O(N) when N is the number of configuration parameters provided",
+                                "Returns the types, flags and valid values of configuration parameters.")
+                        .flags(ADMIN, NOSCRIPT, LOADING, STALE),
                 Command.<SlotCall>of("CONFIG RESETSTAT", "", this::resetStat)
                         .doc("2.0.0", "O(1)", "Resets the server's statistics.")
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
@@ -106,6 +115,37 @@ public final class ConfigCommands {
         for (Map.Entry<String, String> setting : found.entrySet()) {
             call.reply().bulk(setting.getKey());
             call.reply().bulk(setting.getValue());
+        }
+    }
+
+    private void info(SlotCall call) {
+        List<String> names = configuration.matching(Arguments.texts(call.request(), 2)).keySet().stream()
+                .map(Latin1::lower).distinct().toList();
+        call.reply().array(names.size());
+        names.forEach(name -> describe(call.reply(), name, Objects.requireNonNull(configuration.find(name)).directive()));
+    }
+
+    /** @param name the name or the alias of the directive */
+    private static void describe(ReplyWriter reply, String name, Directive directive) {
+        boolean isAlias = !name.equals(directive.name());
+        String otherName = isAlias ? directive.name() : directive.alias();
+        ValueSyntax.Type type = directive.syntax().type();
+        List<String> flags = Stream.of(
+                directive.isFixed() ? "immutable" : "", Directive.isSecret(name) ? "sensitive" : "",
+                directive.syntax().takesManyWords() ? "multi-arg" : "", directive.isGuarded() ? "protected" : "",
+                directive.isKeptWhileLoading() ? "deny-loading" : "", isAlias ? "alias" : "").filter(flag -> !flag.isEmpty()).toList();
+        reply.map(3 + (otherName == null ? 0 : 1) + (type.field().isEmpty() ? 0 : 1));
+        List.of("name", name, "type", type.name(), "flags").forEach(reply::bulk);
+        reply.array(flags.size());
+        flags.forEach(reply::bulk);
+        if (otherName != null) {
+            reply.bulk("alias");
+            reply.bulk(otherName);
+        }
+        if (!type.field().isEmpty()) {
+            reply.bulk(type.field());
+            reply.array(type.values().size());
+            type.values().forEach(reply::bulk);
         }
     }
 

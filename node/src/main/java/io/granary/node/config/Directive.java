@@ -1,5 +1,6 @@
 package io.granary.node.config;
 
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,15 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
 
     /** The default value has another effect if the operator has set it. So setting it is a change, which CONFIG REWRITE saves. */
     private static final int SOFT_DEFAULT = 512;
+
+    private static final Set<String> SECRET = Set.of(
+            "requirepass", "masterauth", "primaryauth", "masteruser", "primaryuser", "tls-key-file-pass", "tls-client-key-file-pass",
+            "tls-alt-key-file-pass", "sentinel-requirepass", "cluster-bus-secret", "previous-password");
+
+    /** Whether the value of the directive with this name, in any case, must not appear in logs. */
+    public static boolean isSecret(String name) {
+        return SECRET.contains(Latin1.lower(name));
+    }
 
     static Directive of(String name, ValueSyntax syntax, String initial, String summary) {
         return new Directive(name, null, syntax, initial, 0, summary);

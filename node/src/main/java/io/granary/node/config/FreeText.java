@@ -37,6 +37,11 @@ record FreeText(boolean unsetWhileEmpty, TextRule rule) implements ValueSyntax {
     }
 
     @Override
+    public Type type() {
+        return new Type("string");
+    }
+
+    @Override
     public String shape() {
         return rule.shape();
     }

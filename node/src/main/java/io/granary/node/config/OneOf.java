@@ -58,6 +58,11 @@ final class OneOf implements ValueSyntax {
     }
 
     @Override
+    public Type type() {
+        return new Type("enum", "values", List.of(shape().split(", ")));
+    }
+
+    @Override
     public String shape() {
         return list(words.length);
     }

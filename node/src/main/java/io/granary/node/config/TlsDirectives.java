@@ -36,6 +36,8 @@ final class TlsDirectives {
             optionalText("tls-protocols", "The allowed TLS versions; empty for `TLSv1.2 TLSv1.3`.").effective(),
             optionalText("tls-ciphers", "The allowed ciphers for TLS 1.2, in OpenSSL's cipher list format.").effective(),
             optionalText("tls-ciphersuites", "The allowed cipher suites for TLS 1.3, separated by colons.").effective(),
+            optionalText("tls-groups", "The allowed key exchange groups, separated by colons: `X25519`, `X448`, `P-256`, `P-384`, `P-521` "
+                    + "and `ffdhe2048` to `ffdhe8192`. Another group is an error unless `?` precedes it.").effective(),
             flag("tls-prefer-server-ciphers", false, "Prefers the server's cipher order to the client's.").effective(),
             flag("tls-session-caching", true,
                     "Lets clients resume TLS sessions, which makes their next handshake cheaper.").effective(),

@@ -4,12 +4,13 @@ import static io.granary.node.config.Directive.choice;
 import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.optionalText;
+import static io.granary.node.config.Directive.path;
 import static io.granary.node.config.Directive.port;
 import static io.granary.node.config.Directive.size;
 
 import java.util.List;
 
-/** Directives of Valkey 9.1 and Redis 8.8 that Redis 7.4 does not have, and that belong to no other part of the table. */
+/** Directives of Valkey 9 and Redis 8 that Redis 7.4 does not have, and that belong to no other part of the table. */
 final class ValkeyDirectives {
     static final List<Directive> TABLE = List.of(
             flag("dual-channel-replication-enabled", false,
@@ -93,6 +94,34 @@ final class ValkeyDirectives {
             number("slowlog-entry-max-string-len", 1, Long.MAX_VALUE, 128,
                     "The maximum length of an argument in the slow log (Redis 8). Granary uses 128."),
             flag("vset-force-single-threaded-execution", false, "Runs VSIM in the main thread (Redis 8)."),
+            flag("forkless-infrastructure-enabled", false, "Prepares Valkey 9.2 for snapshots without fork. Granary never forks.").fixed(),
+            choice("forkless-policy", "prefer-forkless", "Whether Valkey 9.2 forks for a snapshot. Granary never does.",
+                    "require-fork", "prefer-forkless"),
+            flag("repl-throttling-enabled", true,
+                    "Slows writes down while a replica falls behind (Valkey 9.2). In Granary, `repl-throttle-lag` controls this."),
+            number("priority-preemptive-poll-interval-us", 0, Integer.MAX_VALUE, 2000,
+                    "How often Valkey 9.2 interrupts clients for the cluster bus. In Granary, the bus has its own thread."),
+            number("cluster-replica-priority", 0, Integer.MAX_VALUE, 0,
+                    "Is added to `replica-priority` in elections, so the replica with the lower number is preferred (Valkey 9.2).")
+                    .effective().ofNode(),
+            Directive.of("priority-subnets", new SubnetList(), "",
+                    "The clients that may use the connections of `maxclients-reserved` (Valkey 9.2).").effective().ofNode(),
+            number("maxclients-reserved", 0, 0xffffffffL, 0,
+                    "The part of `maxclients` that is reserved for `priority-subnets`, if that is set (Valkey 9.2).").effective().ofNode(),
+            Directive.of("maxmemory-scripts", WholeNumber.bytesOrPercent(100, Long.MAX_VALUE), "0",
+                    "The memory limit for scripts that EVAL caches, in bytes or relative to `maxmemory`; 0 for only the built-in limit "
+                            + "(Valkey 9.2).").effective(),
+            number("hotkeys-top-k", 0, 1000, 0,
+                    "The number of keys that HOTKEYS GET returns without HOTKEYS START; 0 disables this tracking (Valkey 9.2).")
+                    .effective(),
+            number("hotkeys-sampling-percentage", 1, 100, 1, "The percentage of commands that `hotkeys-top-k` samples.").effective(),
+            number("hotkeys-window-seconds", 1, 300, 1, "The length of the window for which `hotkeys-top-k` reports rates.").effective(),
+            path("tls-alt-cert-file", "A second server certificate (Valkey 9.2). Granary presents only `tls-cert-file`.").ofNode(),
+            path("tls-alt-key-file", "The private key for `tls-alt-cert-file`.").ofNode(),
+            optionalText("tls-alt-key-file-pass", "The passphrase for `tls-alt-key-file`.").ofNode(),
+            flag("stream-stats", false, "Adds histograms about streams to INFO (Redis 8.12)."),
+            flag("json-auto-create-deep-paths", false,
+                    "Lets JSON commands create the missing objects of a path (Redis 8.12). Granary creates only the last key.").fixed(),
             flag("bitmap-default-roaring", false,
                     "Whether SETBIT, BITFIELD and BITOP create compressed bitmaps instead of strings (Redis 8.12).").hidden().effective());
 

@@ -18,6 +18,22 @@ public interface ValueSyntax {
     /** The values that are allowed, for the reference. */
     String shape();
 
+    /**
+     * The type of the values, as CONFIG INFO tells it.
+     *
+     * @param field the name of the field with {@code values}; empty if there is none
+     */
+    record Type(String name, String field, List<String> values) {
+
+        Type(String name) {
+            this(name, "", List.of());
+        }
+    }
+
+    default Type type() {
+        return new Type("special");
+    }
+
     /** What the refusal of a value does not tell, because it has the words of Redis; empty if it tells all. */
     default String hint() {
         return "";

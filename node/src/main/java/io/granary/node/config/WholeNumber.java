@@ -104,6 +104,11 @@ final class WholeNumber implements NumberSyntax {
     }
 
     @Override
+    public Type type() {
+        return new Type("numeric", "range", List.of(Long.toString(least), Long.toUnsignedString(most)));
+    }
+
+    @Override
     public String shape() {
         return switch (form) {
             case PLAIN -> range();

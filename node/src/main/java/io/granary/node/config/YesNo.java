@@ -4,9 +4,18 @@ import java.util.List;
 
 /** The syntax of switches. */
 final class YesNo implements ValueSyntax {
-    static final YesNo SYNTAX = new YesNo();
+    static final YesNo SYNTAX = new YesNo("");
 
-    private YesNo() { }
+    /** A further value of a later version, which counts as {@code no}; empty if there is none. */
+    private final String variant;
+
+    private YesNo(String variant) {
+        this.variant = variant;
+    }
+
+    static YesNo or(String variant) {
+        return new YesNo(variant);
+    }
 
     @Override
     public String parse(List<String> words, String current) throws BadValueException {
@@ -16,6 +25,9 @@ final class YesNo implements ValueSyntax {
         }
         if (word.equalsIgnoreCase("no")) {
             return "no";
+        }
+        if (!variant.isEmpty() && word.equalsIgnoreCase(variant)) {
+            return variant;
         }
         throw new BadValueException("argument must be 'yes' or 'no'");
     }
@@ -27,6 +39,11 @@ final class YesNo implements ValueSyntax {
 
     @Override
     public String shape() {
-        return "yes or no";
+        return variant.isEmpty() ? "yes or no" : "yes, no or " + variant;
+    }
+
+    @Override
+    public Type type() {
+        return variant.isEmpty() ? new Type("bool") : new Type("enum", "values", List.of("yes", "no", variant));
     }
 }

@@ -4,12 +4,14 @@ import io.granary.node.acl.Redaction;
 import io.granary.node.client.Caller;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.metrics.HotKeyWindows;
 import io.granary.node.metrics.HotKeys;
 import io.granary.node.metrics.SlowLog;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.KeyFlag;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,10 @@ public final class ObservedCalls {
     private final LongSetting requests;
     private final LongSetting replies;
     private volatile @Nullable HotKeys hotKeys;
+    private final LongSetting topKeys;
+    private final LongSetting samplingPercentage;
+    private final LongSetting windowSeconds;
+    private volatile @Nullable HotKeyWindows windows;
     private volatile long leastBytes;
 
     public ObservedCalls(Configuration configuration) {
@@ -34,11 +40,27 @@ public final class ObservedCalls {
         replies = configuration.number("commandlog-large-reply-max-len");
         requestBytes.onChange(this::refresh);
         replyBytes.onChange(this::refresh);
+        topKeys = configuration.number("hotkeys-top-k");
+        samplingPercentage = configuration.number("hotkeys-sampling-percentage");
+        windowSeconds = configuration.number("hotkeys-window-seconds");
+        List.of(topKeys, samplingPercentage, windowSeconds).forEach(setting -> setting.onChange(this::resetWindows));
+        resetWindows();
+    }
+
+    /** Discards what {@code hotkeys-top-k} has tracked. */
+    public synchronized void resetWindows() {
+        windows = topKeys.value() == 0 ? null
+                : new HotKeyWindows(topKeys.intValue(), samplingPercentage.intValue(), windowSeconds.value() * 1000);
         refresh();
     }
 
+    /** Null unless {@code hotkeys-top-k} is set. */
+    public @Nullable HotKeyWindows windows() {
+        return windows;
+    }
+
     private synchronized void refresh() {
-        leastBytes = hotKeys != null ? 0 : Math.min(orNone(requestBytes.value()), orNone(replyBytes.value()));
+        leastBytes = hotKeys != null || windows != null ? 0 : Math.min(orNone(requestBytes.value()), orNone(replyBytes.value()));
     }
 
     private static long orNone(long threshold) {
@@ -89,6 +111,14 @@ public final class ObservedCalls {
             } else {
                 endOf(session);
             }
+        }
+        HotKeyWindows tracked = windows;
+        if (tracked != null && tracked.samples()) {
+            command.keys(request, (argument, flags) -> {
+                if (isKey(flags) && request.length(argument) <= HotKeys.KEY_BYTES_MAX) {
+                    tracked.add(caller.database(), request.toBytes(argument), nowMs);
+                }
+            });
         }
         if (!command.is(CommandFlag.SKIP_SLOWLOG)) {
             log(largeRequests, caller, command, request, request.extent(), requestBytes.value(), requests.value(), nowMs);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The requests with which a primary tells its replicas to delete all keys of some slots: TRIMSLOTS and SFLUSH of Redis 8,
- * CLUSTER FLUSHSLOT of Valkey 9. Only the stream of a primary contains them. Clients of this node cannot use them.
+ * CLUSTER FLUSHSLOT of Valkey 9. A replica applies them without the checks that a client gets.
  */
 public final class SlotTrim {
 

@@ -287,7 +287,8 @@ public final class StreamApplication implements AppliedStream {
 
     /** The slots that the primary has emptied with one request, or null for another request. */
     private @Nullable SlotSet trimmedSlots(@Nullable Command<NodeCall> command, Request request) {
-        boolean foreign = command == null || !command.hasBody() || command.name().equals("CLUSTER FLUSHSLOT");
+        boolean foreign = command == null || !command.hasBody() || command.name().equals("CLUSTER FLUSHSLOT")
+                || command.name().equals("TRIMSLOTS");
         return foreign && keyspace.clustered() && follower.trimsSlots() && !caller.transaction().open()
                 ? SlotTrim.slots(request) : null;
     }

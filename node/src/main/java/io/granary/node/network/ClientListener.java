@@ -67,6 +67,7 @@ public final class ClientListener implements AutoCloseable {
     private final BooleanSetting clustered;
     private final LongSetting clientsMax;
     private final long filesForClients = OpenFiles.clientsMax();
+    private final ReservedConnections reserved;
     private final KeepAlive keepAlive;
     private final SocketMark mark;
     private final ProtectedMode protectedMode;
@@ -100,6 +101,7 @@ public final class ClientListener implements AutoCloseable {
         forwarding = configuration.flag("standalone-forwarding");
         clustered = configuration.flag("cluster-enabled");
         clientsMax = configuration.number("maxclients");
+        reserved = new ReservedConnections(configuration);
         acceptors = new Acceptors(loops, configuration.number("tcp-backlog").intValue());
         LongSetting keepAliveSeconds = configuration.number("tcp-keepalive");
         keepAlive = new KeepAlive(keepAliveSeconds, loops.transport());
@@ -317,7 +319,7 @@ public final class ClientListener implements AutoCloseable {
             return;
         }
         keepAlive.accepted(client);
-        boolean full = registry.full(passingOn());
+        boolean full = registry.full(passingOn() + reserved.admit(client));
         if (full && secured) {
             // The client could read the reason only after a handshake, so it gets none.
             client.close();

@@ -171,6 +171,11 @@ public final class NodeConnector {
         return open(node, 1);
     }
 
+    /** As {@link #open(NodeView)}, with another login than that of this node unless it is null. */
+    public NodeConnection openAs(NodeView node, @Nullable Login login) throws IOException {
+        return login == null ? open(node) : begin(node, login, 1).connected(OPEN_MS);
+    }
+
     /** As {@link #open(NodeView)}. So many requests may be sent before the reply to the first one is taken. */
     public NodeConnection open(NodeView node, int atOnce) throws IOException {
         return begin(node, Login.of(configuration), atOnce).connected(OPEN_MS);

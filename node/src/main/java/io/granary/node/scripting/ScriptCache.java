@@ -30,6 +30,7 @@ public final class ScriptCache {
     private final ScriptMemory memory;
     private final Parsed parsed;
     private final Parsed evaluated;
+    private long evaluatedBytesMax = Long.MAX_VALUE;
     private long evicted;
 
     /** Parsed scripts on the heap, the least recently used one first. */
@@ -50,8 +51,12 @@ public final class ScriptCache {
             if (scripts.put(script.name(), script) == null) {
                 bytes += bytes(script);
             }
+            return shrinkTo(bytesMax);
+        }
+
+        int shrinkTo(long limit) {
             int removed = 0;
-            while (scripts.size() > scriptsMax || bytes > bytesMax) {
+            while (scripts.size() > scriptsMax || bytes > limit) {
                 bytes -= bytes(scripts.pollFirstEntry().getValue());
                 removed++;
             }
@@ -106,7 +111,13 @@ public final class ScriptCache {
 
     /** Keeps a script that EVAL has run. */
     synchronized void addEvaluated(Script script) {
-        evicted += evaluated.add(script);
+        evicted += evaluated.add(script) + evaluated.shrinkTo(evaluatedBytesMax);
+    }
+
+    /** Sets a further limit for the scripts of EVAL: {@code maxmemory-scripts}. 0 removes it. */
+    synchronized void limitEvaluated(long bytesMax) {
+        evaluatedBytesMax = bytesMax == 0 ? Long.MAX_VALUE : bytesMax;
+        evicted += evaluated.shrinkTo(evaluatedBytesMax);
     }
 
     /** Keeps a script until SCRIPT FLUSH. */

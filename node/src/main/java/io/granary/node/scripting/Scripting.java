@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.fault.NodeThreads;
@@ -27,6 +28,14 @@ public final class Scripting implements AutoCloseable {
         functions = new Functions(threads, clock, log);
         scriptCommands = new ScriptCommands(contexts, functions.memory(), log);
         functionCommands = new FunctionCommands(functions, contexts, new CodecSettings(configuration), clock);
+        LongSetting limit = configuration.number("maxmemory-scripts");
+        LongSetting maxmemory = configuration.number("maxmemory");
+        // a negative limit is a percentage
+        Runnable applyLimit = () -> scriptCommands.cache().limitEvaluated(
+                limit.value() < 0 ? maxmemory.value() / 100 * -limit.value() : limit.value());
+        limit.onChange(applyLimit::run);
+        maxmemory.onChange(applyLimit::run);
+        applyLimit.run();
     }
 
     /** The libraries, which are saved and replicated with the keys. */

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.changes.CompressionEntry;
 import io.granary.node.network.ConnectionCompressor;
+import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.snapshot.Pace;
 import io.granary.persistence.codec.Codec;
@@ -85,6 +86,8 @@ final class Export implements Runnable {
     private final GrantPoller grants;
     private final Workers handOvers;
     private final MigrationJob job;
+    /** Null for the login of this node. */
+    private final @Nullable Login login;
 
     /** Null if the stream is plain. */
     private @Nullable ConnectionCompressor compressor;
@@ -112,7 +115,8 @@ final class Export implements Runnable {
 
     Export(
             MigrationServices services, HandOverSteps steps, MigrationSettings settings, GrantPoller grants, Workers handOvers,
-            MigrationJob job) {
+            MigrationJob job, @Nullable Login login) {
+        this.login = login;
         this.services = services;
         this.steps = steps;
         this.settings = settings;
@@ -250,7 +254,7 @@ final class Export implements Runnable {
         if (target == null) {
             return null;
         }
-        try (NodeConnection asking = services.nodes().open(target)) {
+        try (NodeConnection asking = services.nodes().openAs(target, login)) {
             String status = asking.order(REASON_MS_MAX, "CLUSTER", "SYNCSLOTS", "STATUS", "NAME", job.name());
             boolean refused = status.startsWith(SlotMigrations.FAILED)
                     && !status.startsWith(SlotMigrations.FAILED + Import.CONNECTION_LOST);
@@ -283,7 +287,7 @@ final class Export implements Runnable {
         if (target == null) {
             throw new GivenUp(new End(JobState.FAILED, "The target is not known any more"));
         }
-        try (NodeConnection open = services.nodes().open(target)) {
+        try (NodeConnection open = services.nodes().openAs(target, login)) {
             connection = open;
             Codec codec = commonCodec(open);
             if (codec != null) {
@@ -564,7 +568,7 @@ final class Export implements Runnable {
     private boolean handOverPromptly(NodeConnection open, SlotExportQueue outflow)
             throws IOException, ExecutionException, InterruptedException {
         NodeView leader = steps.leader(job.plan().target());
-        try (NodeConnection commit = leader == null ? null : services.nodes().open(leader)) {
+        try (NodeConnection commit = leader == null ? null : services.nodes().openAs(leader, login)) {
             FutureTask<Boolean> task = new FutureTask<>(() -> handOver(open, outflow, commit));
             handOvers.run(task);
             return task.get();

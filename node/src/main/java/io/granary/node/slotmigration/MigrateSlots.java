@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.cluster.ClusterSlotsCommands;
+import io.granary.node.network.Login;
 import io.granary.resp.Request;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
@@ -12,6 +13,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The arguments of CLUSTER MIGRATESLOTS, checked in the order and with the words of Valkey 9. */
 final class MigrateSlots {
@@ -23,8 +25,12 @@ final class MigrateSlots {
     private final JobLog jobs;
     private int at = 2;
 
-    /** Slots that go to one node. */
-    record Group(SlotSet slots, NodeId target) {}
+    /**
+     * Slots that go to one node.
+     *
+     * @param login the option AUTH; null for the login of this node
+     */
+    record Group(SlotSet slots, NodeId target, @Nullable Login login) {}
 
     MigrateSlots(Request request, ClusterView view, JobLog jobs) {
         this.request = request;
@@ -49,7 +55,7 @@ final class MigrateSlots {
                 throw Errors.err("Slot ranges in migrations overlap");
             }
             all = all.plus(slots);
-            groups.add(new Group(slots, target()));
+            groups.add(new Group(slots, target(), login()));
         }
         return groups;
     }
@@ -108,6 +114,17 @@ final class MigrateSlots {
         } catch (CommandException _) {
             return false;
         }
+    }
+
+    private @Nullable Login login() {
+        if (at == request.count() || !request.is(at, "AUTH")) {
+            return null;
+        }
+        if (at + 2 >= request.count()) {
+            throw Errors.SYNTAX;
+        }
+        at += 3;
+        return new Login(request.toText(at - 2), request.toText(at - 1));
     }
 
     private NodeId target() {

@@ -37,7 +37,7 @@ final class MigrationCommands {
         return Command.family(
                 Group.CLUSTER,
                 Command.of("CLUSTER MIGRATESLOTS",
-                                "<SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id> ...",
+                                "<SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id [AUTH username password]> ...",
                                 inCluster(this::migrateSlots))
                         .arity(-4)
                         .doc("Valkey 9.0.0", "O(N) where N is the total number of the slots between all start slot and end slot"

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoSection;
+import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.MemoryPart;
@@ -128,16 +129,16 @@ public final class SlotMigrations implements AutoCloseable {
     /** Starts one job for each group of slots. */
     void begin(List<MigrateSlots.Group> groups, String client) {
         for (MigrateSlots.Group group : groups) {
-            begin(new MigrationJob.Plan(services.ids().get(), group.slots(), steps.myself(), group.target()),
+            begin(new MigrationJob.Plan(services.ids().get(), group.slots(), steps.myself(), group.target()), group.login(),
                     "CLUSTER MIGRATESLOTS", client);
         }
     }
 
     /** Starts a job. The command and the client are for the log. */
-    void begin(MigrationJob.Plan plan, String command, String client) {
+    void begin(MigrationJob.Plan plan, @Nullable Login login, String command, String client) {
         MigrationJob job = new MigrationJob(
                 plan, MigrationJob.Operation.EXPORT, JobState.CONNECTING, services.clock().unixMs());
-        Export export = new Export(services, steps, settings, grants, handOvers, job);
+        Export export = new Export(services, steps, settings, grants, handOvers, job, login);
         jobs.add(job);
         exports.put(job.name(), export);
         services.log().notice("Slot migration initiated through " + command + " command: " + job
@@ -155,7 +156,7 @@ public final class SlotMigrations implements AutoCloseable {
             if (target == null) {
                 continue;
             }
-            try (NodeConnection connection = services.nodes().open(target)) {
+            try (NodeConnection connection = services.nodes().openAs(target, group.login())) {
                 connection.order("CLUSTER", "SYNCSLOTS", "SUPPORTS");
             } catch (NodeConnection.Refusal refusal) {
                 // other codes tell of missing rights, or of a state that will pass

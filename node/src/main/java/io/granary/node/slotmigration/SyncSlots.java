@@ -134,7 +134,7 @@ final class SyncSlots {
             throw Errors.err("Another ASM task is already in progress");
         }
         FileShortage.refuseMove(call.session().registry(), plan.slots());
-        migrations.begin(plan, "CLUSTER MIGRATION", ClientText.of(call.session(), call.nowMs()));
+        migrations.begin(plan, null, "CLUSTER MIGRATION", ClientText.of(call.session(), call.nowMs()));
         call.reply().ok();
     }
 

@@ -88,6 +88,7 @@ final class NativeTls {
     static @Nullable NativeTls of(
             TlsSettings settings, Credentials own, Credentials outgoing, X509TrustManager trust, List<String> suites) {
         boolean usual = settings.ciphers().isEmpty() && settings.cipherSuites().isEmpty() && settings.dhParameters() == null
+                && settings.groups().isEmpty()
                 && settings.sessions().on() && PROTOCOLS.containsAll(settings.protocols()) && suites.containsAll(TlsContext.CIPHERS_OF_1_3)
                 && Stream.of(own.chain(), outgoing.chain(), trust.getAcceptedIssuers()).flatMap(Stream::of)
                         .allMatch(NativeTls::hasUsualKey);

@@ -42,7 +42,7 @@ public final class NodeTls implements AutoCloseable {
     private static final List<String> TEXTS = List.of(
             "tls-cert-file", "tls-key-file", "tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file",
             "tls-client-key-file-pass", "tls-dh-params-file", "tls-ca-cert-file", "tls-ca-cert-dir", "tls-protocols", "tls-ciphers",
-            "tls-ciphersuites", "tls-expected-peer-name");
+            "tls-ciphersuites", "tls-groups", "tls-expected-peer-name");
     private static final List<String> FLAGS =
             List.of("tls-replication", "tls-cluster", "tls-prefer-server-ciphers", "tls-session-caching");
     private static final List<String> NUMBERS = List.of("tls-session-cache-size", "tls-session-cache-timeout");

@@ -42,6 +42,7 @@ final class TlsContext {
     private final SSLContext client;
     private final String[] protocols;
     private final String[] suites;
+    private final List<String> groups;
     private final List<String> disabledCiphers;
     private final boolean prefersServerCiphers;
     private final boolean resumesSessions;
@@ -67,6 +68,7 @@ final class TlsContext {
         suites = suites(settings).stream().filter(supported::contains).toArray(String[]::new);
         disabledCiphers = disabledCiphers(settings, supported);
         protocols = settings.protocols().toArray(String[]::new);
+        groups = settings.groups();
         prefersServerCiphers = settings.prefersServerCiphers();
         resumesSessions = settings.sessions().on();
         configure(server.getServerSessionContext(), settings.sessions());
@@ -245,6 +247,10 @@ final class TlsContext {
     }
 
     private SSLParameters parameters() {
-        return new SSLParameters(suites, protocols);
+        SSLParameters parameters = new SSLParameters(suites, protocols);
+        if (!groups.isEmpty()) {
+            parameters.setNamedGroups(groups.toArray(String[]::new));
+        }
+        return parameters;
     }
 }

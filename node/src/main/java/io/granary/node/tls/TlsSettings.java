@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record TlsSettings(
         KeyFiles own, @Nullable KeyFiles outgoing, @Nullable Path authorityFile, @Nullable Path authorityFolder,
-        List<String> protocols, String ciphers, String cipherSuites, boolean prefersServerCiphers,
+        List<String> protocols, String ciphers, String cipherSuites, List<String> groups, boolean prefersServerCiphers,
         SessionCache sessions, @Nullable Path dhParameters, PeerNames peerNames) {
 
     private static final List<String> PROTOCOLS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
@@ -46,6 +46,7 @@ record TlsSettings(
                 protocols(configuration.text("tls-protocols").value()),
                 configuration.text("tls-ciphers").value(),
                 configuration.text("tls-ciphersuites").value(),
+                NamedGroups.parse(configuration.text("tls-groups").value()),
                 configuration.flag("tls-prefer-server-ciphers").value(),
                 new SessionCache(
                         configuration.flag("tls-session-caching").value(),

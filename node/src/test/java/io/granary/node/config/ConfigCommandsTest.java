@@ -69,7 +69,7 @@ class ConfigCommandsTest {
 
     @Test
     void getAnswersPairs() {
-        assertThat(ask("CONFIG", "GET", "port", "maxmemory-s*"))
+        assertThat(ask("CONFIG", "GET", "port", "maxmemory-sa*"))
                 .isEqualTo("*4\r\n$4\r\nport\r\n$4\r\n6379\r\n$17\r\nmaxmemory-samples\r\n$1\r\n5\r\n");
         assertThat(ask("CONFIG", "GET", "nothing")).isEqualTo("*0\r\n");
     }
@@ -93,7 +93,7 @@ class ConfigCommandsTest {
 
     @Test
     void helpHasTheFormOfRedis() {
-        assertThat(ask("CONFIG", "HELP")).startsWith("*11\r\n"
+        assertThat(ask("CONFIG", "HELP")).startsWith("*13\r\n"
                 + "+CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\r\n"
                 + "+GET <pattern>\r\n").endsWith("+HELP\r\n+    Print this help.\r\n");
     }

@@ -1,6 +1,7 @@
 package io.granary.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +20,18 @@ class HotKeysTest {
         }
         assertThat(session.time()).isEqualTo(new HotKeys.Totals(500, 500, 500));
         assertThat(session.bytes()).isEqualTo(new HotKeys.Totals(10_000, 10_000, 10_000));
+    }
+
+    @Test
+    void aWindowIsReportedWhileTheNextOneIsOpen() {
+        HotKeyWindows windows = new HotKeyWindows(1, 50, 2000);
+        for (int i = 0; i < 30; i++) {
+            windows.add(i % 3 == 0 ? 0 : 7, new byte[] {'k'}, 10_000 + i);
+        }
+        assertThat(windows.rates(11_999)).isEmpty();
+        assertThat(windows.rates(12_000)).extracting(HotKeyWindows.Rate::database, HotKeyWindows.Rate::perSecond)
+                .containsExactly(tuple(7, 20L));
+        assertThat(windows.rates(14_000)).isEmpty();
     }
 
     @Test

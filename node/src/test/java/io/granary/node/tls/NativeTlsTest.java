@@ -38,7 +38,7 @@ class NativeTlsTest {
             String own, String authority, List<String> protocols, String ciphers, String suites, boolean resumes) throws TlsFailure {
         KeyFiles files = new KeyFiles(certificates.file(own + ".crt"), certificates.file(own + ".key"), "");
         return TlsContext.of(new TlsSettings(files, null, certificates.file(authority + ".crt"), null, protocols, ciphers, suites,
-                false, new SessionCache(resumes, 20_480, 300), null, PeerNames.ANY));
+                List.of(), false, new SessionCache(resumes, 20_480, 300), null, PeerNames.ANY));
     }
 
     private static SSLEngine engine(TlsContext context, String client) {

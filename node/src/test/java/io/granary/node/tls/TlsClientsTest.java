@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -261,6 +262,28 @@ final class TlsClientsTest {
             operator.cli("ACL", "DELUSER", "client");
         } finally {
             set("tls-auth-clients-user", "off");
+        }
+    }
+
+    @Test
+    void onlyTheGroupsOfTheDirectiveAreAccepted() throws IOException {
+        assertThat(set("tls-groups", "X25519MLKEM768")).contains("Unable to update TLS configuration");
+        assertThat(set("tls-groups", "?X25519MLKEM768:P-384")).isEqualTo("OK");
+        try {
+            assertThat(pingWithGroup("secp384r1")).isEqualTo("+PONG");
+            assertThatThrownBy(() -> pingWithGroup("x25519")).isInstanceOf(IOException.class);
+        } finally {
+            set("tls-groups", "");
+        }
+    }
+
+    private String pingWithGroup(String group) throws IOException {
+        try (SSLSocket socket = (SSLSocket) certificates.context().getSocketFactory().createSocket("127.0.0.1", tlsPort)) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setNamedGroups(new String[] {group});
+            socket.setSSLParameters(parameters);
+            socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
+            return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII)).readLine();
         }
     }
 

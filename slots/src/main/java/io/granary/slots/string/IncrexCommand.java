@@ -23,7 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** INCREX of Redis 8.8: an increment with bounds that also sets the expiry. */
+/** INCREX of Redis 8.8: an increment with bounds that also sets the expiry. NX and XX are from Valkey 9.2. */
 public final class IncrexCommand {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
@@ -31,7 +31,7 @@ public final class IncrexCommand {
         Command.of("INCREX",
                 "key [BYFLOAT increment:double | BYINT increment:integer] [LBOUND lowerbound:string] [UBOUND upperbound:string] "
                         + "[SATURATE] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | "
-                        + "PERSIST] [ENX]", (SlotCall call) -> new IncrexCommand(call).run())
+                        + "PERSIST] [ENX] [NX | XX]", (SlotCall call) -> new IncrexCommand(call).run())
                 .doc("8.8.0", "O(1)", "Adds to a number within bounds, and sets or removes the expiry of its key.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, ACCESS, UPDATE));
@@ -46,6 +46,8 @@ public final class IncrexCommand {
     private int upperArg;
     private boolean saturates;
     private boolean persists;
+    private boolean onlyIfAbsent;
+    private boolean onlyIfPresent;
     private boolean onlyWithoutExpiry;
     private int expiryArg;
     /** The new expiry if an option gives one, else {@link #NO_EXPIRY}. */
@@ -68,6 +70,10 @@ public final class IncrexCommand {
                 lowerArg = ++i;
             } else if (call.is(i, "UBOUND") && more && upperArg == 0) {
                 upperArg = ++i;
+            } else if (call.is(i, "NX") && !onlyIfPresent) {
+                onlyIfAbsent = true;
+            } else if (call.is(i, "XX") && !onlyIfAbsent) {
+                onlyIfPresent = true;
             } else if (call.is(i, "SATURATE") && !saturates) {
                 saturates = true;
             } else if (call.is(i, "ENX") && !onlyWithoutExpiry && !persists) {
@@ -120,6 +126,10 @@ public final class IncrexCommand {
         }
     }
 
+    private boolean isSkipped(long record) {
+        return record == SlotStore.NONE ? onlyIfPresent : onlyIfAbsent;
+    }
+
     // -- integers
 
     private long integer(int arg, String name) {
@@ -139,8 +149,8 @@ public final class IncrexCommand {
         long increment = incrementArg == 0 ? 1 : integer(incrementArg, "Increment");
         long sum = before + increment;
         boolean overflow = ((before ^ sum) & (increment ^ sum)) < 0;
-        if (overflow || sum < lower() || sum > upper()) {
-            if (!saturates) {
+        if (isSkipped(record) || overflow || sum < lower() || sum > upper()) {
+            if (isSkipped(record) || !saturates) {
                 call.reply().array(2);
                 call.reply().integer(before);
                 call.reply().integer(0);
@@ -200,8 +210,8 @@ public final class IncrexCommand {
         ExtendedDouble upper = bound(upperArg, "UBOUND");
         ExtendedDouble sum = before.plus(increment);
         boolean tooHigh = sum == null ? increment.compareTo(ExtendedDouble.ZERO) >= 0 : upper != null && sum.compareTo(upper) > 0;
-        if (sum == null || tooHigh || (lower != null && sum.compareTo(lower) < 0)) {
-            if (!saturates) {
+        if (isSkipped(record) || sum == null || tooHigh || (lower != null && sum.compareTo(lower) < 0)) {
+            if (isSkipped(record) || !saturates) {
                 replyFloats(before, ExtendedDouble.ZERO);
                 return;
             }

@@ -134,9 +134,20 @@ public final class UpstreamCheck {
         for (UpstreamPrimary primary : upstream.primaries()) {
             advice.add(UpstreamVersion.advice(primary));
             advice.add(UpstreamScripts.advice(primary, countCalls(primary)));
+            advice.add(aboutJsonPaths(primary));
             advice.addAll(UncopiedState.warnings(primary.connection(), target));
         }
         return advice.stream().filter(text -> !text.isEmpty()).distinct().toList();
+    }
+
+    private static String aboutJsonPaths(UpstreamPrimary primary) throws IOException {
+        try {
+            boolean on = primary.connection().call("CONFIG", "GET", "json-auto-create-deep-paths").items().stream()
+                    .anyMatch(word -> word.text().equals("yes"));
+            return on ? primary.address() + " has json-auto-create-deep-paths yes. Granary does not apply JSON writes that need it" : "";
+        } catch (ErrorReply _) {
+            return "";   // a user who may not ask
+        }
     }
 
     /** What the upstream uses and Granary does not have: types first, each kind in the order of its names. */

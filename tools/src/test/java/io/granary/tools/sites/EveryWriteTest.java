@@ -67,9 +67,9 @@ class EveryWriteTest extends TwoSites {
         assertThat(uncovered()).as("the commands that need a request in further-writes.txt").containsExactly("cluster|flushslot");
     }
 
-    /** COMPRESSION SLOTS changes no value, so a comparison of the data cannot show it. */
+    /** COMPRESSION SLOTS changes no value, and TRIMSLOTS none in a served slot, so a comparison of the data cannot show them. */
     private List<String> uncovered() {
-        return writes.stream().filter(name -> !covered.contains(name) && !name.equals("compression|slots")).toList();
+        return writes.stream().filter(name -> !covered.contains(name) && !Set.of("compression|slots", "trimslots").contains(name)).toList();
     }
 
     private void sendAll(boolean standalone) throws IOException {

@@ -14,9 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param links M
  * @param construction EF_CONSTRUCTION
  * @param effort EF_RUNTIME; 0 if it is not given
+ * @param quantized whether an option asks for quantization. The vectors keep their precision nevertheless
  */
 public record VectorForm(
-        Algorithm algorithm, Component component, int dimension, Metric metric, int links, int construction, int effort) {
+        Algorithm algorithm, Component component, int dimension, Metric metric, int links, int construction, int effort,
+        boolean quantized) {
 
     /** The most components. */
     public static final int DIMENSION_MAX = 32768;
@@ -27,7 +29,7 @@ public record VectorForm(
 
     public enum Algorithm {
         FLAT("INITIAL_CAP", "BLOCK_SIZE"),
-        HNSW("INITIAL_CAP", "BLOCK_SIZE", "EPSILON", "M", "EF_CONSTRUCTION", "EF_RUNTIME"),
+        HNSW("INITIAL_CAP", "BLOCK_SIZE", "EPSILON", "M", "EF_CONSTRUCTION", "EF_RUNTIME", "COMPRESSION", "TRAINING_THRESHOLD"),
         /** Uses the graph of HNSW. */
         SVS_VAMANA(
             "EPSILON", "COMPRESSION", "TRAINING_THRESHOLD", "REDUCE", "GRAPH_MAX_DEGREE", "CONSTRUCTION_WINDOW_SIZE", "SEARCH_WINDOW_SIZE");
@@ -81,6 +83,7 @@ public record VectorForm(
         int links = LINKS_DEFAULT;
         int construction = CONSTRUCTION_DEFAULT;
         int effort = 0;
+        boolean quantized = false;
         while (options.hasNext()) {
             String option = options.take(name, "an option").toUpperCase(Locale.ROOT);
             String about = "vector similarity " + name + " index " + option;
@@ -96,13 +99,20 @@ public record VectorForm(
                 case "GRAPH_MAX_DEGREE" -> links = Math.ceilDiv(options.number(about, 1, 2 * LINKS_MAX), 2);
                 case "EF_CONSTRUCTION", "CONSTRUCTION_WINDOW_SIZE" -> construction = options.number(about, 1, Integer.MAX_VALUE);
                 case "EF_RUNTIME", "SEARCH_WINDOW_SIZE" -> effort = options.number(about, 1, Integer.MAX_VALUE);
+                case "COMPRESSION", "TRAINING_THRESHOLD" -> {
+                    String value = options.take(about, "an argument");
+                    if (algorithm == Algorithm.HNSW && !value.matches(option.equals("COMPRESSION") ? "(?i)SQ8" : "\\d+")) {
+                        throw new CommandException("Bad arguments for " + about + ": Invalid argument");
+                    }
+                    quantized = true;
+                }
                 // hints about memory, which has another form here, and EPSILON: a search for a range finds all vectors
                 default -> options.take(about, "an argument");
             }
         }
         return new VectorForm(
                 algorithm, given(component, name, "TYPE"), given(dimension == 0 ? null : dimension, name, "DIM"),
-                given(metric, name, "DISTANCE_METRIC"), links, construction, effort);
+                given(metric, name, "DISTANCE_METRIC"), links, construction, effort, quantized);
     }
 
     private static <T> T given(@Nullable T value, String algorithm, String option) {
