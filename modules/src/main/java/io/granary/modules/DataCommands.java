@@ -24,6 +24,9 @@ import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.suggestion.SuggestionCommands;
 import io.granary.modules.tdigest.TDigestCommands;
 import io.granary.modules.tdigest.TDigestReadCommands;
+import io.granary.modules.timeseries.RuleCommands;
+import io.granary.modules.timeseries.SeriesReadCommands;
+import io.granary.modules.timeseries.SeriesWriteCommands;
 import io.granary.modules.topk.TopKCommands;
 import io.granary.modules.vector.LoadChunkCommand;
 import io.granary.modules.vector.SimilarityCommand;
@@ -70,10 +73,14 @@ public final class DataCommands {
             HybridCommand.TABLE,
             SuggestionCommands.TABLE,
             ExplainCommands.TABLE,
-            AggregateCommands.TABLE);
+            AggregateCommands.TABLE,
+            SeriesWriteCommands.TABLE,
+            SeriesReadCommands.TABLE,
+            RuleCommands.TABLE);
 
     public static final List<List<Command<SlotCall>>> FAMILIES =
-            Stream.concat(SlotCommands.FAMILIES.stream(), OF_MODULES.stream()).toList();
+            Stream.concat(SlotCommands.FAMILIES.stream().map(family -> family.stream().map(RuleCommands::extend).toList()),
+                    OF_MODULES.stream()).toList();
 
     private DataCommands() {}
 }

@@ -73,7 +73,9 @@ public final class LoadPartsCommand {
             discard(call, damaged);
             return;
         }
-        store.putTree(request.bytes(), request.offset(1), request.length(1), call.hash(1), head, Encoding.RAW.kind(kind.type()), expiryMs);
+        long hash = call.hash(1);
+        kind.arrived(store, store.putTree(
+                request.bytes(), request.offset(1), request.length(1), hash, head, Encoding.RAW.kind(kind.type()), expiryMs), hash);
         call.changed(1, "restore");
         call.reply().ok();
     }

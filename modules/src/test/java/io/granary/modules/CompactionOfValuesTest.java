@@ -62,6 +62,8 @@ class CompactionOfValuesTest {
                 new Type("BF.RESERVE @ 0.001 50000", "BF.ADD @ #", "BF.ADD @ x#", "BF.EXISTS @ #"),
                 new Type("TOPK.RESERVE @ 200 2000 3 0.9", "TOPK.ADD @ #~", "TOPK.INCRBY @ x# 3", "TOPK.COUNT @ #~"),
                 new Type("TDIGEST.CREATE @ COMPRESSION 2000", "TDIGEST.ADD @ # 1# 2# 3# 4# 5#", "TDIGEST.ADD @ -#", "TDIGEST.MAX @"),
+                new Type("TS.CREATE @ DUPLICATE_POLICY LAST LABELS a ~ b ~", "TS.MADD @ #1 #e-9 @ #2 #e99 @ #3 #", "TS.DEL @ #1 #2",
+                        "TS.RANGE @ #1 + COUNT 9"),
                 new Type("CF.RESERVE @ 50000", "CF.ADD @ #", "CF.DEL @ #", "CF.EXISTS @ #"),
                 new Type("CMS.INITBYDIM @ 4000 4", "CMS.INCRBY @ # 1", "CMS.INCRBY @ x# 2", "CMS.QUERY @ #"),
                 new Type("TOPK.RESERVE @ 20 2000 4 0.9", "TOPK.ADD @ #", "TOPK.ADD @ ~", "TOPK.LIST @ WITHCOUNT"),

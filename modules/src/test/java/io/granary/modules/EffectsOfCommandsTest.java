@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -700,7 +701,8 @@ class EffectsOfCommandsTest {
     void lazyRemovalsAreToldAsSuch() {
         CallSettings plain = CallSettings.DEFAULT;
         node.settings(new CallSettings(
-                plain.policy(), 0, 1, 10, plain.stringBytesMax(), ExpiredKeys.REMOVED, true, true, plain.limits(), false, plain.search()));
+                plain.policy(), 0, 1, 10, plain.stringBytesMax(), ExpiredKeys.REMOVED, true, true, plain.limits(), false, plain.search(),
+                TimeSeriesSettings.DEFAULT));
         node.record();
 
         assertThat(effects("SET a 1 PXAT 1")).isEqualTo("SET a 1 PXAT 1");

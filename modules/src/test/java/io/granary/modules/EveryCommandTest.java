@@ -188,6 +188,8 @@ class EveryCommandTest {
             case CMS -> Stream.of("DEL cms", "CMS.INITBYDIM cms 2000 2");
             case TOPK -> Stream.of("DEL topk", "TOPK.RESERVE topk 300 500 3 0.9", "TOPK.ADD topk a b");
             case TDIGEST -> Stream.of("DEL tdigest", "TDIGEST.CREATE tdigest COMPRESSION 500", "TDIGEST.ADD tdigest " + many("# 1# 2#"));
+            case TIMESERIES -> Stream.of("TS.ALTER timeseries LABELS a " + "x".repeat(10_000), "TS.CREATE sums",
+                    "TS.CREATERULE timeseries sums AGGREGATION twa 2", "TS.MADD " + many("timeseries # 0.#"));
             case ARRAY -> Stream.of("ARSET array 3 " + many("#~"));
             case VECTOR_SET -> Stream.of("VSETATTR vector_set b " + "x".repeat(10_000));
             case PATHHASH -> Stream.of("PHSET pathhash b FIELDS " + ELEMENTS + " " + many("f# ~"));

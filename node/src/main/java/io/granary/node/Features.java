@@ -19,6 +19,7 @@ import io.granary.node.features.search.LinkFile;
 import io.granary.node.features.search.LocalIndexes;
 import io.granary.node.features.search.SearchService;
 import io.granary.node.features.sentinel.SentinelPort;
+import io.granary.node.features.series.LabelQueries;
 import io.granary.node.features.source.KeySources;
 import io.granary.node.features.undo.FlushUndo;
 import io.granary.node.features.undo.MovedKeys;
@@ -60,15 +61,19 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         NodeFeature compression = new ValueCompression(storage.keyspace(), base.configuration(), new ValueCompression.Services(
                 base.condition(), storage.memoryGuard(), storage.propagation(), new StreamReaders(copies.replicas()), peers::view,
                 () -> node.services().lease().request(), node::loops, node::table, base.clock(), base.faults(), base.log()));
+        NodeFeature series = new LabelQueries(storage.keyspace(), new LabelQueries.Services(
+                peers::view, base.condition(), copies.replication()::linked, peers.nodes(), () -> node.services().reads(), node::allocator,
+                base.clock(), base.faults()));
         if (!base.clustered()) {
-            return new Features(List.of(following, sources, indexes, undo, compare, sentinel, compression), sourcedKeys, null);
+            return new Features(List.of(following, sources, indexes, series, undo, compare, sentinel, compression), sourcedKeys, null);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
                 base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current);
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
-        return new Features(List.of(following, sources, indexes, search, undo, compare, balance, sentinel, compression), sourcedKeys,
+        return new Features(List.of(following, sources, indexes, search, series, undo, compare, balance, sentinel, compression),
+                sourcedKeys,
                 search.answers());
     }
 

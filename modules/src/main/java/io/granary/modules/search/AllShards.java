@@ -1,7 +1,7 @@
 package io.granary.modules.search;
 
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.resp.Frame;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.List;
 

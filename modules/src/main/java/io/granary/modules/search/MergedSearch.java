@@ -2,13 +2,13 @@ package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.rows.ExpandedValues;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.RowMemory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -5,12 +5,12 @@ import io.granary.modules.search.SearchOptions.SortBy;
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.FieldType;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.List;
 

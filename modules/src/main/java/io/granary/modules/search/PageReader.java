@@ -1,8 +1,8 @@
 package io.granary.modules.search;
 
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.HashMap;
 import java.util.List;

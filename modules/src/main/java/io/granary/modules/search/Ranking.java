@@ -1,7 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
-import io.granary.modules.search.rows.RowMemory;
+import io.granary.slots.command.RowMemory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -95,6 +95,8 @@ public final class ClusterMembershipCommands {
             "    Set config epoch of current node.",
             "SEARCH <slots> <statistics> <command> [<argument> ...]",
             "    Returns what a search finds in some slots of this node. Used between nodes.",
+            "SERIES <slots> <scope> <command> [<argument> ...]",
+            "    Returns what a label query on time series finds in some slots of this node. Used between nodes.",
             "SHARED",
             "    Return the users, functions and settings that the nodes share.",
             "SETSLOT <slot> (IMPORTING <node-id>|MIGRATING <node-id>|STABLE|NODE <node-id>) [TIMEOUT <ms>]",

@@ -5,6 +5,7 @@ import io.granary.node.config.CollectionSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.SearchDirectives;
+import io.granary.node.config.TimeSeriesDirectives;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class CallSettingsSource {
     private final BooleanSetting compressesBitmaps;
     private final CollectionSettings collections;
     private final SearchDirectives search;
+    private final TimeSeriesDirectives timeSeries;
     private volatile CallSettings current;
     private volatile CallSettings ofStream;
 
@@ -51,6 +53,8 @@ public final class CallSettingsSource {
         collections.onChange(this::refresh);
         search = new SearchDirectives(configuration);
         search.onChange(this::refresh);
+        timeSeries = new TimeSeriesDirectives(configuration);
+        timeSeries.onChange(this::refresh);
         condition.importing(importMode.value());
         refresh();
     }
@@ -64,7 +68,8 @@ public final class CallSettingsSource {
     private CallSettings settings(long stringBytesMax, ExpiredKeys expiredKeys) {
         return new CallSettings(memory.policy(), memoryBytesMax.value(), decayMinutes.intValue(), logFactor.intValue(),
                 stringBytesMax, expiredKeys, lazyExpire.value(), lazyServerDelete.value(),
-                collections.current(), expiredKeys != ExpiredKeys.SEEN && compressesBitmaps.value(), search.current());
+                collections.current(), expiredKeys != ExpiredKeys.SEEN && compressesBitmaps.value(), search.current(),
+                timeSeries.current());
     }
 
     /** For the calls of clients. */

@@ -20,6 +20,7 @@ public final class Directives {
             new Part("Memory", MemoryDirectives.TABLE),
             new Part("Encodings", EncodingDirectives.TABLE),
             new Part("Search", SearchDirectives.TABLE),
+            new Part("Time series", TimeSeriesDirectives.TABLE),
             new Part("Sources", SourceDirectives.TABLE),
             new Part("Persistence", PersistenceDirectives.TABLE),
             new Part("Replication", ReplicationDirectives.TABLE),

@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 final class ModuleLines {
 
     /** Such as {@code rejson.so}, {@code redisearch.so} and {@code libvalkey_bloom.so}. */
-    private static final Pattern BUILT_IN = Pattern.compile("(lib)?(re|redis?|valkey[-_]?)?(json|search|bloom|vset)([.].*)?");
+    private static final Pattern BUILT_IN = Pattern.compile("(lib)?(re|redis?|valkey[-_]?)?(json|search|bloom|vset|timeseries)([.].*)?");
 
-    private static final Pattern BUNDLED = Pattern.compile("redis(timeseries|gears|compat)([.].*)?");
+    private static final Pattern BUNDLED = Pattern.compile("redis(gears|compat)([.].*)?");
 
     /** Redis writes a dash after the name of the module, and Valkey a dot. */
     private static final Pattern SETTING = Pattern.compile("(search|json|bf|cf|ts)[-.].+");
@@ -32,7 +32,7 @@ final class ModuleLines {
         if (BUNDLED.matcher(file).matches()) {
             configuration.noteWithoutEffect("loadmodule " + file);
         } else if (!BUILT_IN.matcher(file).matches()) {
-            throw new BadValueException("modules are not supported. JSON, search, Bloom filters and vector sets are built in");
+            throw new BadValueException("modules are not supported. JSON, search, time series, Bloom filters and vector sets are built in");
         } else if (values.size() > 1) {
             configuration.noteWithoutEffect("the options of loadmodule " + file);
         }

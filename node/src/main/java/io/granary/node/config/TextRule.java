@@ -2,6 +2,8 @@ package io.granary.node.config;
 
 import io.granary.gossip.wire.Names;
 import io.granary.node.system.IpAddress;
+import io.granary.slots.command.TimeSeriesSettings;
+import io.granary.slots.packed.DoubleParser;
 import org.jspecify.annotations.Nullable;
 
 /** What the text of a directive must be. */
@@ -21,6 +23,8 @@ enum TextRule {
     IPV4("an IPv4 address"),
     IPV6("an IPv6 address"),
     PEER_NAMES("names in one argument, separated by spaces"),
+    DISTANCE("a non-negative number"),
+    COMPACTIONS("rules, separated by semicolons"),
     /** A text with variables in braces, where two opening braces are a brace itself. */
     TITLE_TEMPLATE("a template");
 
@@ -55,6 +59,9 @@ enum TextRule {
             case IPV4 -> text.isEmpty() || isIp(text) && !text.contains(":") ? null : "Invalid IPv4 address";
             case IPV6 -> text.isEmpty() || isIp(text) && text.contains(":") ? null : "Invalid IPv6 address";
             case PEER_NAMES -> peerNamesObjection(text);
+            case DISTANCE -> DoubleParser.parse(text) >= 0 ? null : "argument must be a non-negative number";
+            case COMPACTIONS -> TimeSeriesSettings.Compaction.parse(text) != null ? null
+                    : "a rule is aggregator:bucketDuration:retention[:alignment], with the units m (milliseconds), s, M, h and d";
             case TITLE_TEMPLATE -> isTitle(text) ? null : "template format is invalid or contains unknown variables";
         };
     }

@@ -143,6 +143,7 @@ final class Demands {
                 .mapToLong(key -> multiplied(it, key, key + 3)).sum());
         declare(Kind.UNBOUNDED, "BF.RESERVE BF.INSERT BF.LOADCHUNK CF.RESERVE CF.INSERT CF.INSERTNX CF.LOADCHUNK CMS.INITBYDIM "
                 + "CMS.INITBYPROB TOPK.RESERVE TDIGEST.CREATE", Forecast::createdSketch);
+        declare(Kind.UNBOUNDED, "TS.RANGE TS.REVRANGE TS.NRANGE TS.NREVRANGE", Forecast::readItself);
         // not FT.CURSOR READ, whose dry run would consume the rows
         declare(Kind.SEARCH, "FT.SEARCH FT.AGGREGATE FT.HYBRID FT.PROFILE FT.TAGVALS", Forecast::readItself);
         declare(Kind.CHANGE, "XREADGROUP", it -> it.measure(GroupReadCommand::requireFirstEntry));

@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.KeyState;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
+import java.lang.foreign.MemorySegment;
 
 /** Counts the keys of one unit that this node holds. Used only while a slot migrates. */
 final class HeldKeys {
@@ -78,6 +79,11 @@ final class HeldKeys {
                 int length = request.length(argument);
                 KeyState state = KeyState.of(store, request.bytes(), offset, length, nowMs);
                 census.count(request.bytes().asSlice(offset, length), state == KeyState.LIVE);
+                if (state == KeyState.LIVE && LinkedKeys.concern(command)) {
+                    // a compaction must not run while only one of its keys has moved
+                    LinkedKeys.of(store, request, argument).forEach(
+                            key -> census.count(MemorySegment.ofArray(key), KeyState.of(store, key, nowMs) != KeyState.ABSENT));
+                }
             });
         } finally {
             lock.unlock();

@@ -14,7 +14,8 @@ public record BuiltInModule(String name, int version) {
     public static final List<BuiltInModule> ALL =
             List.of(
                     new BuiltInModule("ReJSON", 20_600), new BuiltInModule("bf", 20_600), new BuiltInModule("search", 21_020),
-                    new BuiltInModule("vectorset", 1));
+                    new BuiltInModule("timeseries", 81_000),
+            new BuiltInModule("vectorset", 1));
 
     /** Writes all modules, for the replies of MODULE LIST and HELLO. */
     public static void list(ReplyWriter reply) {

@@ -23,6 +23,8 @@ final class EventClass {
                 "xgroup-createconsumer", "xgroup-delconsumer");
         add('d', "json.set", "json.mset", "json.merge", "json.del", "json.clear", "json.toggle", "json.numincrby",
                 "json.nummultby", "json.strappend", "json.arrappend", "json.arrinsert", "json.arrpop", "json.arrtrim");
+        add('d', "ts.create", "ts.alter", "ts.add", "ts.add:dest", "ts.del", "ts.createrule:src", "ts.createrule:dest", "ts.deleterule:src",
+                "ts.deleterule:dest");
         add('a', "arset", "armset", "ardel", "ardelrange", "arinsert", "arring", "arseek");
         add('p', "phset", "phmset", "phdel", "phpathdel");
         add('x', "expired");

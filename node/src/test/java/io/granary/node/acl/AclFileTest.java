@@ -68,23 +68,24 @@ class AclFileTest {
     /** Files of Redis 8 name commands of its modules, and later versions have further commands. */
     @Test
     void rulesMayTakeAwayWhatDoesNotExistHere() throws IOException {
-        String rules = "user shop on nopass sanitize-payload ~shop:* resetchannels +@all -@dangerous -@timeseries -ts.create -newcommand|x";
+        String rules =
+                "user shop on nopass sanitize-payload ~shop:* resetchannels +@all -@dangerous -@ratelimit -graph.delete -newcommand|x";
         write(rules);
         try (TestNode node = TestNode.start("--aclfile", file.toString()); Connection client = Connection.raw(node)) {
             assertThat(client.cli("ACL", "LIST")).contains(rules);
             assertThat(node.log())
-                    .contains("of the user 'shop' take away commands that do not exist here: -@timeseries -ts.create -newcommand|x");
+                    .contains("of the user 'shop' take away commands that do not exist here: -@ratelimit -graph.delete -newcommand|x");
             assertThat(client.cli("ACL", "SAVE") + client.cli("ACL", "LOAD")).isEqualTo("OKOK");
             assertThat(client.cli("ACL", "LIST")).contains(rules);
-            assertThat(client.cli("ACL", "SETUSER", "shop", "-@timeseries", "-ts.add")).isEqualTo("OK");
+            assertThat(client.cli("ACL", "SETUSER", "shop", "-@ratelimit", "-graph.query")).isEqualTo("OK");
             assertThat(client.cli("ACL", "DRYRUN", "shop", "GET", "shop:1")).isEqualTo("OK");
             // what a client types may be a mistake
             assertThat(client.cli("ACL", "SETUSER", "shop", "-flushal")).contains("Unknown command or category name in ACL");
-            assertThat(client.cli("ACL", "SETUSER", "shop", "+ts.create")).contains("Unknown command or category name in ACL");
+            assertThat(client.cli("ACL", "SETUSER", "shop", "+graph.delete")).contains("Unknown command or category name in ACL");
         }
-        try (TestNode node = TestNode.start("--user", "shop", "on", "+@all", "-@timeseries", "-ts.create");
+        try (TestNode node = TestNode.start("--user", "shop", "on", "+@all", "-@ratelimit", "-graph.delete");
                 Connection client = Connection.raw(node)) {
-            assertThat(client.cli("ACL", "LIST")).contains("-@timeseries -ts.create");
+            assertThat(client.cli("ACL", "LIST")).contains("-@ratelimit -graph.delete");
         }
     }
 

@@ -155,8 +155,8 @@ class ConfigReaderTest {
 
     @Test
     void aCommandOfRedisMayBeRenamedThoughThisVersionDoesNotHaveIt() {
-        try (TestNode node = TestNode.start("--rename-command", "TS.ADD", "", "--rename-command", "PFDEBUG", "x")) {
-            assertThat(node.log()).contains("rename-command names commands that this version does not have: ts.add");
+        try (TestNode node = TestNode.start("--rename-command", "GRAPH.QUERY", "", "--rename-command", "PFDEBUG", "x")) {
+            assertThat(node.log()).contains("rename-command names commands that this version does not have: graph.query");
         }
         assertThatThrownBy(() -> TestNode.start("--rename-command", "FLUSHAL", ""))
                 .hasMessage("No such command in rename-command");
@@ -243,9 +243,9 @@ class ConfigReaderTest {
     void theModulesOfRedisAndValkeyAreAcceptedAndTheLogNamesWhatIsLeftOut() throws Exception {
         assertThat(read("loadmodule ./modules/rejson.so", "loadmodule redisbloom.so", "loadmodule /lib/libvalkey_bloom.so").withoutEffect())
                 .isEmpty();
-        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redistimeseries.so", "search-workers 4",
+        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redisgears.so", "search-workers 4",
                 "search-_numeric-compress no", "bf-error-rate 0.001", "json.max-path-limit 128").withoutEffect())
-                .containsExactly("the options of loadmodule redisearch.so", "loadmodule redistimeseries.so", "search-workers",
+                .containsExactly("the options of loadmodule redisearch.so", "loadmodule redisgears.so", "search-workers",
                         "search-_numeric-compress", "bf-error-rate", "json.max-path-limit");
     }
 

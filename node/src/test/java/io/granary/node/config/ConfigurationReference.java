@@ -32,8 +32,8 @@ final class ConfigurationReference {
             rules, and `role name rule ...` a role. Declare them either this way or in the `aclfile`, but not both; either
             takes precedence over `requirepass`. The `sentinel` directive is rejected.
 
-            JSON, search, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are those for
-            time series and Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,
+            JSON, search, time series, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are
+            those for Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,
             `bf-*`, `cf-*`, `ts-*`, `json.*`) have no effect unless they are listed below. Ignored lines are logged.
 
             A JVM cannot daemonize itself, so the `bin/granary-server` launcher implements `daemonize yes`.

@@ -26,8 +26,9 @@ record EqualValue(String name, Group group, int size, boolean isOrdered, List<St
     /** Requests whose results depend on the time or on chance, or show internals such as the nodes of a stream. */
     private static final Pattern INCOMPARABLE = Pattern.compile("""
             ^(\\w*(expire|ttl|rand\\w+)|p?setex|spop|[hsz]scan|xinfo|xpending|x\\w*claim\
-            |pfdebug|pfselftest|json.debug|tdigest.info|vinfo)\\s\
-            | (EX|PX|CLAIM|BLOCK|~) |^xadd .* \\* |^x(add|trim) .*ACKED|^zrangestore .*LIMIT -""");
+            |pfdebug|pfselftest|json.debug|tdigest.info|ts.info|vinfo)\\s\
+            | (EX|PX|CLAIM|BLOCK|~) |^xadd .* \\* |^x(add|trim) .*ACKED|^zrangestore .*LIMIT -\
+            |^ts.(incr|decr)by (?!.* TIMESTAMP [0-9])|^ts.m?add .* [*]\\s""");
 
     static List<EqualValue> all() {
         List<EqualValue> values = new ArrayList<>();

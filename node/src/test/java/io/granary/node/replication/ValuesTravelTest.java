@@ -190,7 +190,8 @@ class ValuesTravelTest {
             SampleValues.fill(node.connection(), "");
             fillTypesOfRedis8(node.connection(), "");
             Map<String, String> before = SampleValues.digests(node.connection());
-            for (String key : before.keySet()) {
+            // as in Redis, a copy of a time series has no compaction rules
+            for (String key : before.keySet().stream().filter(name -> !name.startsWith("{timeseries}")).toList()) {
                 node.ask("COPY", key, "copy");
                 node.ask("RENAME", "copy", "renamed");
                 node.ask("MOVE", "renamed", "1");

@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A value of any size for each type. In the requests, KEY stands for the key, and # for a number that counts them. UNITS is the size
@@ -31,7 +33,9 @@ public enum LargeValue {
     CUCKOO("CF.RESERVE KEY UNITS", 1, "", "CF.ADD KEY #"),
     COUNT_MIN("CMS.INITBYDIM KEY UNITS 4", 16, "", "CMS.INCRBY KEY # 1"),
     TOP_K("TOPK.RESERVE KEY 10 UNITS 4 0.9", 32, "", "TOPK.ADD KEY #"),
-    T_DIGEST("TDIGEST.CREATE KEY COMPRESSION UNITS", 1000 * 16, "TDIGEST.ADD KEY" + " #".repeat(1000), "TDIGEST.ADD KEY #");
+    T_DIGEST("TDIGEST.CREATE KEY COMPRESSION UNITS", 1000 * 16, "TDIGEST.ADD KEY" + " #".repeat(1000), "TDIGEST.ADD KEY #"),
+    TIME_SERIES("TS.CREATE KEY DUPLICATE_POLICY LAST LABELS size large", 1000, "TS.MADD" + IntStream.range(100, 220)
+            .mapToObj(i -> " KEY 1#" + i + " " + Math.tan(i)).collect(Collectors.joining()), "TS.ADD KEY # 1");
 
     private static final int TEXT_BYTES = 1000;
     private static final int PIPELINE = 200;

@@ -59,6 +59,7 @@ class LoadableValuesTest {
         "CMS.INITBYDIM k %s %s|CMS.INCRBY k %t %n|CMS.MERGE k 2 k k WEIGHTS %n %n",
         "TOPK.RESERVE k %s %s %s %f|TOPK.ADD k %t %t|TOPK.INCRBY k %t %s",
         "TDIGEST.CREATE k COMPRESSION %s|TDIGEST.ADD k %f %f|TDIGEST.MERGE k 15 k k k k k k k k k k k k k k k",
+        "TS.CREATE k RETENTION %s IGNORE %s %f LABELS %t %t|TS.ADD k %s %f|TS.INCRBY k %f TIMESTAMP %s|TS.DEL k %s %s",
         "VADD k VALUES 2 %f %f %t|VADD k VALUES 2 %f 1 %t NOQUANT|VREM k %t|VSETATTR k %t %j"})
     void eachValueCanBeDumpedAndRestored(String commands) {
         List<String> templates = List.of(commands.split("\\|"));

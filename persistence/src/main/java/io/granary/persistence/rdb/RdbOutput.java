@@ -37,6 +37,12 @@ final class RdbOutput implements AutoCloseable {
     private final long packedBytesMax;
     private boolean producerCounts;
     private @Nullable ListpackDialect dialect = ListpackDialect.PADDED;
+
+    /** The key of the value that is being written; null in a payload. */
+    private @Nullable MemorySegment key;
+    private long keyOffset;
+    private long keyLength;
+
     private long at;
     private long crc;
     private long written;
@@ -132,6 +138,22 @@ final class RdbOutput implements AutoCloseable {
         MemorySegment encoded = large.resize(bound);
         send(encoded, strings.write(bytes, offset, length, encoded, 0));
         large.clear();
+    }
+
+    /** Writes the key of the next value. */
+    void key(MemorySegment bytes, long offset, long length) throws IOException {
+        key = bytes;
+        keyOffset = offset;
+        keyLength = length;
+        string(bytes, offset, length);
+    }
+
+    /** Writes the key again, at the beginning of its value. Returns false in a payload, which has no key. */
+    boolean repeatKey() throws IOException {
+        if (key != null) {
+            string(key, keyOffset, keyLength);
+        }
+        return key != null;
     }
 
     /** Writes a listpack as a string, in the dialect of the reader. */

@@ -260,7 +260,7 @@ public final class RdbWriter implements SnapshotWriter {
             blessed = false;
         }
         out.unsignedByte(rdbType);
-        out.string(key, offset, length);
+        out.key(key, offset, length);
     }
 
     @Override

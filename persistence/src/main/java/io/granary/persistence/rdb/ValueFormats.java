@@ -25,7 +25,8 @@ final class ValueFormats {
             new CuckooFormat(),
             new CountMinFormat(),
             new TopKFormat(),
-            new TDigestFormat());
+            new TDigestFormat(),
+            new TimeSeriesFormat());
 
     private ValueFormats() {}
 

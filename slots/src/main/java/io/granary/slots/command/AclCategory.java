@@ -1,5 +1,9 @@
 package io.granary.slots.command;
 
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.FAST;
+import static io.granary.slots.command.CommandFlag.WRITE;
+
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +22,9 @@ public enum AclCategory {
     /** The commands for path hashes of Valkey 9.2. */
     PATHHASH,
     /** The commands of Redis's search module. */
-    SEARCH;
+    SEARCH,
+    /** The commands of Redis's module for time series. */
+    TIMESERIES;
 
     /** The category in {@link Command#categoryBits()}. */
     public long bit() {

@@ -89,6 +89,9 @@ public abstract class ByteKind implements ValueKind {
             tree.append(element.bytes(), element.offset(), element.length());
         }
         checkReceived(tree);
+        if (isComplete(tree)) {
+            arrived(store, grown, hash);
+        }
         return grown;
     }
 }

@@ -17,6 +17,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
  * @param limits the largest sizes of collections with Redis's packed encodings
  * @param compressesBitmaps {@code bitmap-default-roaring}: whether commands that write bits create compressed bitmaps
  * @param search the directives that begin with {@code search-}
+ * @param timeSeries the directives that begin with {@code ts-}
  */
 public record CallSettings(
         EvictionPolicy policy,
@@ -29,13 +30,14 @@ public record CallSettings(
         boolean lazyServerDelete,
         CollectionLimits limits,
         boolean compressesBitmaps,
-        SearchSettings search) {
+        SearchSettings search,
+        TimeSeriesSettings timeSeries) {
 
     /** The default values of redis.conf. */
     public static final CallSettings DEFAULT = new CallSettings(
             EvictionPolicy.NOEVICTION, 0, 1, 10, 512L * 1024 * 1024, ExpiredKeys.REMOVED, false, false,
             CollectionLimits.DEFAULT, false,
-            SearchSettings.DEFAULT);
+            SearchSettings.DEFAULT, TimeSeriesSettings.DEFAULT);
 
     /** Whether {@code maxmemory} is set. */
     public boolean memoryLimited() {
@@ -65,14 +67,14 @@ public record CallSettings(
         return new CallSettings(
                 policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, rule, lazyExpire, lazyServerDelete,
                 limits,
-                compressesBitmaps, search);
+                compressesBitmaps, search, timeSeries);
     }
 
     /** The same settings with other ones for searches. */
     public CallSettings with(SearchSettings other) {
         return new CallSettings(
                 policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, expiredKeys, lazyExpire, lazyServerDelete, limits,
-                compressesBitmaps, other);
+                compressesBitmaps, other, timeSeries);
     }
 
     /** Whether Redis would share its objects for small integers. It does not if each key needs its own access clock. */

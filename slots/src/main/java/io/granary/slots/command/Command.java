@@ -152,6 +152,15 @@ public final class Command<C> {
         return row;
     }
 
+    /** Adds a step that runs after the body has succeeded. A module extends a generic command in this way. */
+    public Command<C> followedBy(Body<? super C> step) {
+        Body<? super C> first = body;
+        return new Command<>(this, call -> {
+            first.run(call);
+            step.run(call);
+        });
+    }
+
     /** Marks a command that only servers send to each other. */
     public Command<C> system() {
         Command<C> row = new Command<>(this);

@@ -31,7 +31,8 @@ public enum Group {
     ARRAY(AclCategory.ARRAY),
     VECTOR_SET(AclCategory.VECTORSET),
     PATHHASH(AclCategory.PATHHASH),
-    SEARCH(AclCategory.SEARCH);
+    SEARCH(AclCategory.SEARCH),
+    TIMESERIES(AclCategory.TIMESERIES);
 
     private final @Nullable AclCategory category;
 

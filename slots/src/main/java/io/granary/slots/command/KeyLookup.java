@@ -132,10 +132,19 @@ public abstract class KeyLookup extends CallChanges {
 
     /** As {@link #lookupWrite(int)}, in another store of this call's slot. The store may belong to any database. */
     public final long lookupWrite(SlotStore keys, int keyArg) {
-        long record = find(keys, keyArg);
+        return forWriting(keys, find(keys, keyArg));
+    }
+
+    /** As {@link #lookupWrite(int)}, for a key that is not an argument. A key of another slot is not found. */
+    public final long lookupWrite(byte[] key) {
+        return forWriting(store(), store().find(key));
+    }
+
+    private long forWriting(SlotStore keys, long found) {
+        long record = found;
         if (record != SlotStore.NONE && hasExpired(keys, record)) {
             if (replacesExpired()) {
-                removeExpired(keys, record, hash(keyArg));
+                removeExpired(keys, record, keys.hash(record));
             }
             record = SlotStore.NONE;
         }

@@ -9,6 +9,7 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 
 /**
  * The operations of one value type that the rest of the server uses. RDB files, DUMP, slot migrations, COPY and digests need only
@@ -33,7 +34,7 @@ public interface ValueKind {
         return Encoding.RAW;
     }
 
-    /** Converts a value from a file or a payload if the limits ask for another format than it came in. Returns the record. */
+    /** Adapts a value from a file or a payload to its key, and to the format that the limits ask for. Returns the record. */
     default long applyLimits(SlotStore store, long record, long hash, CollectionLimits limits) {
         return record;
     }
@@ -74,6 +75,11 @@ public interface ValueKind {
         throw new IllegalStateException("no element of a " + type().text() + " expires");
     }
 
+    /** The other keys of the slot that a command on this value may read or change, although it does not name them. */
+    default List<byte[]> linkedKeys(SlotStore store, long record) {
+        return List.of();
+    }
+
     /** Appends a packed value from another node in its most compact form. Returns false if the bytes have this form. */
     default boolean writeNewForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
         return false;
@@ -91,7 +97,7 @@ public interface ValueKind {
         return record;
     }
 
-    /** Called after a packed value from a file or another server was stored. A large value is already a tree. */
+    /** Called after a value from a file or another server was stored. Of the values that come in parts, only for a {@link ByteKind}. */
     default void arrived(SlotStore store, long record, long hash) {
         // Types override this if their store needs more data about a value than the record contains.
     }

@@ -36,6 +36,7 @@ final class Database {
     /** Null until the first store is made, for the same reason. */
     private volatile @Nullable DatabaseTotals totals;
     final DamagedKeys damaged = new DamagedKeys();
+    final KeyTerms terms = new KeyTerms();
 
     /**
      * For each slot, the number of keys and the number of keys with an expiry. Written with the slot's lock held; any thread may
@@ -360,6 +361,7 @@ final class Database {
 
     /** Removes all keys. The reclaimer frees their records later. */
     void discard(Reclaimer freeing) {
+        terms.clear();
         for (int slot = first; slot < end(); slot++) {
             SlotStore store = storeIfPresent(slot);
             if (store != null) {

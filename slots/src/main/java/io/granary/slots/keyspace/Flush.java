@@ -76,6 +76,10 @@ final class Flush {
     }
 
     private long removeKeys(Database database, long nowMs) {
+        if (IntStream.range(0, keyspace.stripes()).allMatch(stripe -> keyspace.stripe(stripe).heldByCurrentThread())) {
+            // much faster than slot by slot
+            database.terms.clear();
+        }
         long removed = 0;
         for (int slot = 0; (slot = database.nextOccupied(slot, false)) < keyspace.slots(); slot++) {
             StripeLock lock = keyspace.lock(slot);

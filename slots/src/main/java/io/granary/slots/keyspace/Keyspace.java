@@ -680,6 +680,11 @@ public final class Keyspace implements AutoCloseable {
         return databases[database];
     }
 
+    /** The index of a database. As {@link #content}, it is another object after the database was swapped or replaced. */
+    public KeyTerms terms(int database) {
+        return databases[database].terms;
+    }
+
     /**
      * Shows a random record to the visitor, with the lock of its slot held. Each record has about the same probability. Returns
      * false if the database is empty.

@@ -5,8 +5,8 @@ import io.granary.slots.tree.TreeEvacuation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is noted for single keys of a store, beside their records: keys that no policy evicts (BLESS), collections with a limit (LIMIT), and
- * damaged values. The caller holds the slot's lock for every method unless it says otherwise.
+ * What is noted for single keys of a store, beside their records: keys that no policy evicts (BLESS), collections with a limit (LIMIT),
+ * damaged values, and terms. The caller holds the slot's lock for every method unless it says otherwise.
  */
 public final class NotedKeys {
 
@@ -16,6 +16,9 @@ public final class NotedKeys {
     private int countedBlessed;
     /** Whether {@link DamagedKeys} may have keys of this store. */
     private boolean anyDamaged;
+
+    /** Whether {@link KeyTerms} may have keys of this store. */
+    private boolean anyTerms;
 
     NotedKeys(SlotStore store) {
         this.store = store;
@@ -31,6 +34,28 @@ public final class NotedKeys {
         store.hasHadNotes = true;
         anyDamaged = true;
         store.database.damaged.add(store, record);
+    }
+
+    /** Sets the {@linkplain KeyTerms terms} by which the key of a record is found, until its value is removed or replaced. */
+    public void terms(long record, int[] terms) {
+        if (anyTerms || terms.length > 0) {
+            store.hasHadNotes = true;
+            anyTerms = true;
+            store.database.terms.set(store.heap(), store.slot(), store.hash(record), terms);
+        }
+    }
+
+    private void forgetTerms(long hash) {
+        if (anyTerms) {
+            store.database.terms.remove(store.slot(), hash);
+        }
+    }
+
+    private void forgetAllTerms() {
+        if (anyTerms) {
+            store.database.terms.removeSlot(store.slot());
+            anyTerms = false;
+        }
     }
 
     private void forgetDamage(long hash) {
@@ -159,19 +184,26 @@ public final class NotedKeys {
         if (from.notes().isDamaged(source)) {
             markDamaged(record);
         }
+        if (from.notes().anyTerms) {
+            terms(record, from.database.terms.of(from.slot(), from.hash(source)));
+        }
     }
 
     /** Another value has replaced that of a key. The key stays reserved, because {@link #take} may follow. */
     void replaced(long hash, boolean otherType) {
         forgetDamage(hash);
+        forgetTerms(hash);
         if (otherType && limits != null) {
             limits.empty(hash);
         }
     }
 
-    /** The key was removed. */
-    void forget(long hash) {
+    /** The key was removed. Strings have no terms, so their removal does not take the lock of the index. */
+    void forget(long hash, boolean string) {
         forgetDamage(hash);
+        if (!string) {
+            forgetTerms(hash);
+        }
         if (blessed != null) {
             blessed.set(hash, KeyNotes.NONE);
             countBlessed();
@@ -194,6 +226,7 @@ public final class NotedKeys {
     /** Hands over all notes, because a snapshot still needs them after a flush. The caller has to {@link #clear} them. */
     NotedKeys detach() {
         forgetAllDamage();
+        forgetAllTerms();
         NotedKeys detached = new NotedKeys(store);
         detached.blessed = blessed;
         detached.limits = limits;
@@ -206,6 +239,7 @@ public final class NotedKeys {
     /** The store is empty. */
     void clear() {
         forgetAllDamage();
+        forgetAllTerms();
         if (blessed != null) {
             blessed.clear();
             countBlessed();

@@ -72,6 +72,11 @@ public final class SlotStore extends WritableRecords {
 
     // -- one record
 
+    /** The record of a key from {@link KeyTerms}, or {@link #NONE}. */
+    public long findByHash(long hash) {
+        return size() == 0 ? NONE : table.find(hash);
+    }
+
     /** Changes only the name that OBJECT ENCODING returns. */
     public void encoding(long record, int encoding) {
         keep(record);
@@ -298,9 +303,9 @@ public final class SlotStore extends WritableRecords {
     }
 
     @Override
-    void forgetNotes(long hash) {
+    void forgetNotes(long record, long hash) {
         if (hasHadNotes) {
-            notes.forget(hash);
+            notes.forget(hash, isString(record));
         }
     }
 

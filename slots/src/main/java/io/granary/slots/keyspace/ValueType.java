@@ -23,7 +23,9 @@ public enum ValueType {
     CUCKOO(12, "MBbloomCF"),
     COUNT_MIN(13, "CMSk-TYPE"),
     TOP_K(14, "TopK-TYPE"),
-    T_DIGEST(15, "TDIS-TYPE");
+    T_DIGEST(15, "TDIS-TYPE"),
+    /** In Redis, a value of a module. */
+    TIME_SERIES(16, "TSDB-TYPE");
 
     private static final ValueType[] BY_CODE = values();
 

@@ -46,7 +46,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
     abstract void forgetFieldDeadlines();
 
     /** Called when a key was removed. */
-    abstract void forgetNotes(long hash);
+    abstract void forgetNotes(long record, long hash);
 
     /** Called when a value that is no plain string was replaced. */
     abstract void replaced(long hash, boolean otherType);
@@ -527,7 +527,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
             database.addToInternal(slot, -1, ReservedKeys.isOfFollowing(memory, keyOffset(record), keyLength(record)));
         }
         database.kindChanged(slot, kind(record), 0);
-        forgetNotes(hash);
+        forgetNotes(record, hash);
         if (isLarge(record)) {
             discard(head(record));
         } else if (isCompressed(record)) {

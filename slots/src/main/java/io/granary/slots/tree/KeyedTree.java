@@ -8,8 +8,10 @@ import static io.granary.resp.Segments.setLong;
 import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A map from keys to short byte strings, in the order of the keys. It lies below an {@link IdTree} and contains the consumer
@@ -27,7 +29,7 @@ public final class KeyedTree extends BlockTree {
     private static final int SEQUENCE = 16;
 
     private final FieldHash hash;
-    private final IdTree above;
+    private final @Nullable IdTree above;
 
     /** The entry that was found last. If the key was not found, the address in the leaf where its entry belongs. */
     private long at;
@@ -35,10 +37,17 @@ public final class KeyedTree extends BlockTree {
     /** The previous entry, if it lies in the same leaf. Valid only after {@link #find}. */
     private long before;
 
-    KeyedTree(NativeMemory memory, FieldHash hash, IdTree above) {
+    KeyedTree(NativeMemory memory, FieldHash hash, @Nullable IdTree above) {
         super(memory, TreeKind.KEYED, LEAF_BYTES_MAX, KeyedEntry.SLACK_BYTES);
         this.hash = hash;
         this.above = above;
+    }
+
+    /** Creates an empty map that belongs to no stream. It does not hash names. */
+    public static KeyedTree alone(NativeMemory memory, CellOwner owner) {
+        KeyedTree tree = new KeyedTree(memory, (_, _, _) -> 0, null);
+        tree.create(owner);
+        return tree;
     }
 
     /** Whether the stream has no such tree yet. It then has no such entries, and the first one creates the tree. */
@@ -225,7 +234,7 @@ public final class KeyedTree extends BlockTree {
     /** Makes room for {@code length} bytes under a key, in place of any old bytes. Returns where the caller writes them. */
     public long makeRoom(int first, int second, long ms, long sequence, int length) {
         if (isAbsent()) {
-            above.createGroups();
+            Objects.requireNonNull(above).createGroups();
         }
         return makeRoom(find(first, second, ms, sequence), first, second, ms, sequence, length);
     }

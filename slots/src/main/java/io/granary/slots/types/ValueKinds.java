@@ -67,9 +67,10 @@ public final class ValueKinds {
             SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash,
             MemorySegment value, long offset, long length, int kind, long expiryMs) {
         ValueKind of = of(ValueType.ofKind(kind));
-        return of.arrivesAsTree(length)
+        long record = of.arrivesAsTree(length)
                 ? store.putTree(key, keyOffset, keyLength, hash, of.tree(store, value, offset, length), kind, expiryMs)
-                : arrived(store, store.put(key, keyOffset, keyLength, hash, value, offset, length, kind, expiryMs), hash);
+                : store.put(key, keyOffset, keyLength, hash, value, offset, length, kind, expiryMs);
+        return arrived(store, record, hash);
     }
 
     /** As {@link #put}, for a key that certainly does not exist. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.transcript.InProcess;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,7 +18,8 @@ final class LeastRecentlyModifiedTest {
         try (InProcess server = new InProcess(false, 1_700_000_000_000L)) {
             CallSettings d = CallSettings.DEFAULT;
             server.settings(new CallSettings(policy, 1 << 30, d.lfuDecayMinutes(), d.lfuLogFactor(), d.stringBytesMax(),
-                    ExpiredKeys.REMOVED, false, false, d.limits(), false, d.search()));
+                    ExpiredKeys.REMOVED, false, false, d.limits(), false, d.search(),
+                TimeSeriesSettings.DEFAULT));
             server.ask("SET k 1");
             server.advance(100_000);
             server.ask("GET k");

@@ -16,6 +16,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.commands.SlotCommands;
 import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -394,7 +395,8 @@ public final class InProcess implements Conversation {
         }
         settings(new CallSettings(
                 policy, memoryMax, decayMinutes, settings.lfuLogFactor(), longest, settings.expiredKeys(),
-                settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses, settings.search()));
+                settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses, settings.search(),
+                TimeSeriesSettings.DEFAULT));
     }
 
     /** The limits in the order of the record, one of them replaced. */

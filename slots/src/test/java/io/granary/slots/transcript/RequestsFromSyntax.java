@@ -38,6 +38,7 @@ public final class RequestsFromSyntax {
             "CMS.INITBYDIM cms 3 2",
             "TOPK.RESERVE topk 2",
             "TDIGEST.CREATE tdigest COMPRESSION 1",
+            "TS.ADD timeseries 1 2.5 DUPLICATE_POLICY SUM LABELS a b",
             "ARSET array 0 a b 3",
             "VADD vector_set VALUES 2 1 0 a SETATTR {\"a\":1}",
             "VADD vector_set VALUES 2 0.5 1 b",

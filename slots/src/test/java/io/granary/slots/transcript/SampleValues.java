@@ -113,12 +113,19 @@ public final class SampleValues {
         }
     }
 
-    /** Creates Cuckoo filters, Count-Min sketches, Top-K lists and t-digests. The last release does not have these types. */
+    /** Creates Cuckoo filters, Count-Min sketches, Top-K lists, t-digests and time series, which older releases lack. */
     public static void fillSketches(Connection connection, String prefix) {
         send(connection, prefix, requests("/sample-sketches.txt"));
         Frame reply = connection.ask(CommandLine.split("TDIGEST.ADD " + prefix + "tdigest:large "
                 + IntStream.range(0, LARGE).mapToObj(Integer::toString).collect(Collectors.joining(" "))));
         assertThat(reply.text()).isEqualTo("OK");
+        assertThat(connection.askAll(IntStream.range(0, 2 * LARGE).mapToObj(i -> CommandLine.split(
+                "TS.ADD %stimeseries:large %d %s".formatted(prefix, i, Math.tan(i)))).toList())).noneMatch(Frame::isError);
+        for (String request : List.of("TS.CREATE %s{timeseries}:raw", "TS.CREATE %s{timeseries}:means",
+                "TS.CREATERULE %s{timeseries}:raw %<s{timeseries}:means AGGREGATION twa 10",
+                "TS.MADD %s{timeseries}:raw 1 1 %<s{timeseries}:raw 12 2.5")) {
+            assertThat(connection.ask(CommandLine.split(request.formatted(prefix))).isError()).as(request).isFalse();
+        }
     }
 
     private static void send(Connection connection, String prefix, List<List<byte[]>> samples) {

@@ -1,7 +1,7 @@
 package io.granary.tools.dashboard;
 
-import io.granary.resp.Frame.IntegerFrame;
 import io.granary.resp.Frame;
+import io.granary.resp.Frame.IntegerFrame;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.Replies;
 import java.io.IOException;
@@ -54,7 +54,6 @@ final class ValueReader {
             case "CMSk-TYPE" -> figures("CMS.INFO");
             case "TopK-TYPE" -> figures("TOPK.INFO");
             case "TDIS-TYPE" -> figures("TDIGEST.INFO");
-            // a cluster of Redis may have this type
             case "TSDB-TYPE" -> figures("TS.INFO");
             default -> Part.text(-1, "The dashboard cannot show values of the type " + type + ".", 0);
         };

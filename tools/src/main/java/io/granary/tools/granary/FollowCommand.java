@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import io.granary.node.tls.TlsClient;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -21,6 +22,7 @@ import io.granary.tools.following.MemoryEstimate;
 import io.granary.tools.following.MonitoredServer;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
+import io.granary.tools.following.UpstreamSeries;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -146,6 +148,11 @@ final class FollowCommand implements Callable<Integer> {
             check.requireReplication();
             check.requireDatabases();
             check.advice().forEach(options.screen()::warn);
+            UpstreamSeries series = new UpstreamSeries(upstream);
+            series.warnings(target).forEach(options.screen()::warn);
+            if (standaloneServer == 0 && leaveOut.stream().noneMatch(ValueType.TIME_SERIES.text()::equalsIgnoreCase)) {
+                series.requireRulesWithinSlots();
+            }
             List<Lack> lacks = check.lacks();
             List<String> modules = check.unknownModules();
             facts.put("lacks", lacks.stream().map(FollowCommand::facts).toList());

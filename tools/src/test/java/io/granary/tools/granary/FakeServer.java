@@ -20,7 +20,7 @@ final class FakeServer implements AutoCloseable {
     private static final String UNKNOWN = "-ERR unknown command\r\n";
 
     /** The type of a module is a number of 64 bits. Its value has a number, a text and an end. */
-    private static final String SNAPSHOT = "REDIS0011" + "\7\3cpu" + timeSeries() + "\2\1\5\1x\0" + "\0\1a\1b" + "\u00ff" + "\0".repeat(8);
+    private static final String SNAPSHOT = "REDIS0011" + "\7\3cpu" + graphType() + "\2\1\5\1x\0" + "\0\1a\1b" + "\u00ff" + "\0".repeat(8);
 
     private final ServerSocket door = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
     private final UnaryOperator<String> answers;
@@ -31,7 +31,7 @@ final class FakeServer implements AutoCloseable {
     }
 
     /**
-     * A redis-server with the module for time series. It has the time series {@code cpu} and the string {@code a}, and sends them to
+     * A redis-server with a module for graphs. It has the graph {@code cpu} and the string {@code a}, and sends them to
      * replicas.
      */
     static FakeServer withModule() throws IOException {
@@ -105,23 +105,23 @@ final class FakeServer implements AutoCloseable {
             case "ping" -> "+PONG\r\n";
             case "psync ? -1" -> "+FULLRESYNC " + "a".repeat(40) + " 0\r\n" + "$" + SNAPSHOT.length() + "\r\n" + SNAPSHOT;
             case "info commandstats" -> bulk(
-                    "cmdstat_ts.add:calls=5,usec=1\r\ncmdstat_ts.range:calls=2,usec=1\r\ncmdstat_get:calls=7,usec=1\r\n"
+                    "cmdstat_graph.query:calls=5,usec=1\r\ncmdstat_graph.ro_query:calls=2,usec=1\r\ncmdstat_get:calls=7,usec=1\r\n"
                     + "cmdstat_pong:calls=1,usec=1\r\n");
             case "psync" -> "-ERR wrong number of arguments for 'psync' command\r\n";
-            case "module list" -> "*1\r\n*4\r\n" + bulk("name") + bulk("timeseries") + bulk("ver") + ":11202\r\n";
+            case "module list" -> "*1\r\n*4\r\n" + bulk("name") + bulk("graph") + bulk("ver") + ":11202\r\n";
             case "randomkey" -> bulk("cpu");
-            case "type cpu" -> "+TSDB-TYPE\r\n";
+            case "type cpu" -> "+graphdata\r\n";
             // the replication log follows the snapshot
             case "replconf ack 0" -> "";
-            case "command info pong ts.add ts.range" -> "*3\r\n" + facts("pong", "readonly") + facts("ts.add", "write")
-                    + facts("ts.range", "readonly");
+            case "command info graph.query graph.ro_query pong" -> "*3\r\n" + facts("graph.query", "write")
+                    + facts("graph.ro_query", "readonly") + facts("pong", "readonly");
             default -> UNKNOWN;
         };
     }
 
-    private static String timeSeries() {
+    private static String graphType() {
         String alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-        long id = "TSDB-TYPE".chars().asLongStream().reduce(0, (all, next) -> all << 6 | alphabet.indexOf((int) next)) << 10 | 8;
+        long id = "graphdata".chars().asLongStream().reduce(0, (all, next) -> all << 6 | alphabet.indexOf((int) next)) << 10 | 8;
         return "\u0081" + new String(ByteBuffer.allocate(Long.BYTES).putLong(id).array(), StandardCharsets.ISO_8859_1);
     }
 

@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
+import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
@@ -58,12 +59,13 @@ class FollowCheckTest {
 
             Run run = Run.expecting(1, "follow", old, any);
 
-            assertThat(run.err()).contains("type TSDB-TYPE: 1 key", "command ts.*: 7 calls", "command pong: 1 call, which changed nothing",
-                    "nothing was copied", "follow " + old + " " + any + " --leave-out 'TSDB-TYPE,ts.*'");
+            assertThat(run.err()).contains("type graphdata: 1 key", "command graph.*: 7 calls",
+                    "command pong: 1 call, which changed nothing",
+                    "nothing was copied", "follow " + old + " " + any + " --leave-out 'graphdata,graph.*'");
             JsonNode facts = Run.expecting(1, "follow", old, any, "--dry-run", "--json").json();
             assertThat(facts.get("ok").asBoolean()).isFalse();
-            assertThat(Run.texts(facts.get("lacks"), "name")).containsExactly("TSDB-TYPE", "pong", "ts.*");
-            assertThat(Run.expecting(0, "follow", old, any, "--leave-out", "TSDB-TYPE,ts.*", "--dry-run").err())
+            assertThat(Run.texts(facts.get("lacks"), "name")).containsExactly("graphdata", "graph.*", "pong");
+            assertThat(Run.expecting(0, "follow", old, any, "--leave-out", "graphdata,graph.*", "--dry-run").err())
                     .contains("pong").doesNotContain("nothing was copied");
         }
     }
@@ -73,7 +75,7 @@ class FollowCheckTest {
     void keysOfATypeThatIsLeftOutAreNotCopied() throws IOException {
         try (FakeServer server = FakeServer.withModule()) {
             String old = server.address().toString();
-            Run.expecting(0, "follow", old, any, "--leave-out", "tsdb-type,ts.*");
+            Run.expecting(0, "follow", old, any, "--leave-out", "GRAPHDATA,graph.*");
             List<String> keys = new ArrayList<>();
             for (EmbeddedNode node : cluster.nodes()) {
                 try (Connection connection = Connection.open(Address.parse(node.address()), TIMEOUT_MS)) {
@@ -85,13 +87,35 @@ class FollowCheckTest {
         }
     }
 
+    @Test
+    @Tag("system")
+    void aCompactionRuleIsFollowedOnlyWithinOneSlot() throws IOException {
+        try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no", "--ts-duplicate-policy", "sum");
+                Connection old = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);
+                Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            for (String request : List.of("TS.CREATE raw", "TS.CREATE other", "TS.CREATE sums LABELS kind sum",
+                    "TS.CREATERULE raw sums AGGREGATION sum 10", "TS.ADD raw 1 5")) {
+                old.call((Object[]) request.split(" "));
+            }
+            assertThat(Run.expecting(1, "follow", server.node(0).address(), any).err())
+                    .contains("different slots: 1, such as raw -> sums", "ts-duplicate-policy is 'sum'");
+
+            old.call("RENAME", "sums", "{raw}:sums");
+            Run.expecting(0, "follow", server.node(0).address(), any);
+            old.call("TS.MADD", "raw", 2, 2, "other", 1, 1, "raw", 10, 1);
+            Frame compacted = old.call("TS.MGET", "FILTER", "kind=sum");
+            await().untilAsserted(() -> assertThat(node.call("TS.MGET", "FILTER", "kind=sum")).isEqualTo(compacted));
+            Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        }
+    }
+
     /** The check looks only at some keys. */
     @Test
     void aCopyThatFindsAnotherTypeNamesTheOptionThatLeavesItOut() throws IOException {
         try (FakeServer server = FakeServer.withModule(); Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
             node.call("CLUSTER", "FOLLOW", "START", server.address().host(), server.address().port());
             await().untilAsserted(() -> assertThat(node.text("CLUSTER", "FOLLOW", "STATUS"))
-                    .contains("module type TSDB-TYPE at key 'cpu'", "--leave-out TSDB-TYPE"));
+                    .contains("module type graphdata at key 'cpu'", "--leave-out graphdata"));
             Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
         }
     }

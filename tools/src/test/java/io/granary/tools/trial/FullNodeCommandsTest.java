@@ -57,7 +57,7 @@ class FullNodeCommandsTest {
     private static final String ORIGINAL = "{k}original";
     /** These commands need a payload, a number, a missing key or other state. Their requests run, but may all get an error. */
     private static final String WITHOUT_REQUEST = "RESTORE.*|.*LOAD(CHUNK|VALUE|PARTS)|HIMPORT SET|HSETC|BITCONVERT|BITROAROP|H?INCR.*"
-            + "|DECR.*|LCS|OBJECT FREQ|SOURCE REFRESH|VADD|.*(CREATE|RESERVE)|CMS.INIT.*|FT.(?!SEARCH|AGGREGATE).*";
+            + "|DECR.*|LCS|OBJECT FREQ|SOURCE REFRESH|VADD|.*(CREATE|RESERVE)|CMS.INIT.*|FT.(?!SEARCH|AGGREGATE).*|TS.*RULE";
 
     private enum Form { ALONE, TRANSACTION, SCRIPT, SCRIPT_AFTER_WRITE, SCRIPT_ON_COPIES }
 

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +27,8 @@ class LargeValuesBetweenReleasesTest {
     private static final int SHARDS = 3;
     private static final int VALUE_BYTES = 1_500_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** The last release does not have these. */
+    private static final EnumSet<LargeValue> NEWER_TYPES = EnumSet.of(LargeValue.TIME_SERIES);
 
     @TempDir
     private Path folder;
@@ -40,7 +43,7 @@ class LargeValuesBetweenReleasesTest {
             TrialNode first = cluster.nodes().getFirst();
             String tag = TrialCluster.tagOf(first);
             try (Connection client = Connection.to(first.address().port())) {
-                for (LargeValue value : LargeValue.values()) {
+                for (LargeValue value : EnumSet.complementOf(NEWER_TYPES)) {
                     value.create(client, tag + value, VALUE_BYTES);
                 }
             }

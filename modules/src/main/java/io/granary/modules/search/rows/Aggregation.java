@@ -4,6 +4,7 @@ import io.granary.modules.search.expression.MissingValueException;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.packed.NativeBytes;

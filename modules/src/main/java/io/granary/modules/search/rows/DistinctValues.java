@@ -1,6 +1,7 @@
 package io.granary.modules.search.rows;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.slots.command.RowMemory;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -3,6 +3,7 @@ package io.granary.modules.search.rows;
 import io.granary.modules.search.expression.Fields;
 import io.granary.modules.search.expression.MissingValueException;
 import io.granary.modules.search.rows.Step.Loaded;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.ArrayList;
 import java.util.HashSet;

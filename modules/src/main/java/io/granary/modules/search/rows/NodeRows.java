@@ -1,6 +1,7 @@
 package io.granary.modules.search.rows;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.granary.modules.search.rows;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.slots.command.RowMemory;
 import java.util.Arrays;
 
 /** The reducer QUANTILE: the number below which a given share of the numbers lies. It keeps all numbers, and so is exact. */

@@ -1,5 +1,6 @@
 package io.granary.modules.search.rows;
 
+import io.granary.slots.command.RowMemory;
 import java.util.random.RandomGenerator;
 
 /** What the steps of one request share while they run. */

@@ -5,3 +5,4 @@
  * package never reads a key or an index.
  */
 package io.granary.modules.search.rows;
+

@@ -4,11 +4,13 @@ import io.granary.modules.search.AllShards;
 import io.granary.modules.search.ClusterStatistics;
 import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.NodeSearch;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.node.dispatch.InternalRequests;
+import io.granary.node.shards.Shards;
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -116,12 +118,12 @@ final class ClientSearch implements AllShards {
         long usedBefore = memory.used();
         while (true) {
             try {
-                return shards.ask(words, statistics, timeoutMs(request), memory);
+                return shards.ask(SlotSet.ALL, words, statistics, timeoutMs(request), memory);
             } catch (CommandException failure) {
                 boolean timed = MergedSearch.timeoutMs(request) > 0;
-                if (failure.text().startsWith(SearchCall.TIMED_OUT)) {
+                if (failure.text().startsWith(Shards.TIMED_OUT)) {
                     // with TIMEOUT, the error is that of Redis
-                    throw new CommandException(timed ? SearchCall.TIMED_OUT : failure.text() + ADVICE);
+                    throw new CommandException(timed ? Shards.TIMED_OUT : failure.text() + ADVICE);
                 }
                 if (timed || !failure.text().equals(LocalSearches.STILL_READS) || !connected.getAsBoolean()) {
                     throw failure;
@@ -129,7 +131,7 @@ final class ClientSearch implements AllShards {
                 memory.give(memory.used() - usedBefore);
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-                throw new CommandException(SearchCall.TIMED_OUT);
+                throw new CommandException(Shards.TIMED_OUT);
             }
         }
     }

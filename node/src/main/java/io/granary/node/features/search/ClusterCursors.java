@@ -8,6 +8,8 @@ import io.granary.modules.search.index.Catalog;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
+import io.granary.node.shards.LaterReplies;
+import io.granary.node.shards.Shards;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;

@@ -8,6 +8,7 @@ import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.text.Synonyms;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
+import io.granary.node.shards.LaterReplies;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;

@@ -2,6 +2,7 @@ package io.granary.node.features.search;
 
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
+import io.granary.node.shards.LaterReplies;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;

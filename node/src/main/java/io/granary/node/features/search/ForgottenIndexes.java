@@ -3,13 +3,15 @@ package io.granary.node.features.search;
 import io.granary.gossip.ClusterView;
 import io.granary.modules.search.ClusterStatistics;
 import io.granary.modules.search.NodeSearch;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.shards.Shards;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -98,6 +100,6 @@ final class ForgottenIndexes {
         for (int i = 0; i < words.length; i++) {
             request[i] = words[i].getBytes(StandardCharsets.ISO_8859_1);
         }
-        return shards.ask(request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
+        return shards.ask(SlotSet.ALL, request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
     }
 }

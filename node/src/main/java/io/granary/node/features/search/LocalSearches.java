@@ -8,11 +8,14 @@ import io.granary.modules.search.index.NodeIndexes;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.text.Synonyms;
 import io.granary.node.condition.NodeCondition;
-import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.Claimant;
+import io.granary.node.shards.LaterReplies;
+import io.granary.node.shards.ServedSlots;
+import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
@@ -43,19 +46,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The indexes over all slots of this node. One search at a time uses them. Short searches run on the thread that asks for them, longer ones
  * and the work of idle time on a thread of their own. There is no such thread without an index.
  */
-final class LocalSearches implements AutoCloseable {
+final class LocalSearches implements Shards.Local, AutoCloseable {
 
     private static final int WAITING_MAX = 1000;
     private static final long END_MS = 5000;
-    /** How often a search begins again because slots have moved meanwhile. */
-    private static final int TRIES = 3;
     private static final byte[] DELETE = "DEL".getBytes(StandardCharsets.US_ASCII);
     /** So long may a search keep the thread of its caller, which serves other clients. Its last step may take as long again. */
     private static final long BRIEF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -76,9 +76,8 @@ final class LocalSearches implements AutoCloseable {
     private static final String TOO_MANY = "ERR more than " + WAITING_MAX + " searches wait on a node";
 
     private final Keyspace keyspace;
-    private final Supplier<@Nullable ClusterView> view;
+    private final ServedSlots servedSlots;
     private final NodeCondition condition;
-    private final BooleanSupplier linked;
     private final Clock clock;
     private final Supplier<SearchSettings> settings;
     /** The names of the indexes; null before the first {@link #define}, which brings those from before the start. */
@@ -94,7 +93,6 @@ final class LocalSearches implements AutoCloseable {
     private Supplier<BackgroundCommands> writes = () -> {
         throw new IllegalStateException("the node has not started");
     };
-    private volatile @Nullable Served known;
     private volatile boolean closed;
     private volatile boolean hasIndexes;
     /** The definitions that the indexes do not have yet; null if there are none. */
@@ -112,9 +110,8 @@ final class LocalSearches implements AutoCloseable {
         this.keyspace = keyspace;
         this.links = links;
         this.settings = settings;
-        this.view = view;
+        servedSlots = new ServedSlots(view, condition, linked);
         this.condition = condition;
-        this.linked = linked;
         this.clock = clock;
         this.replies = replies;
         this.random = random;
@@ -196,7 +193,8 @@ final class LocalSearches implements AutoCloseable {
      * @param statistics for scores: see {@link NodeSearch#run}
      * @param done gets the reply, which it releases: the slots that the search has covered, and what it has found
      */
-    void search(Request request, SlotQuestion asked, String statistics, Consumer<ByteBuf> done) {
+    @Override
+    public void search(Request request, SlotQuestion asked, String statistics, Consumer<ByteBuf> done) {
         long timeoutMs = ClientSearch.timeoutMs(request);
         Search search = new Search(request, asked, statistics, clock.unixMs() + timeoutMs, new AtomicBoolean());
         ByteBuf found = thread.getQueue().isEmpty() ? searchBriefly(search) : null;
@@ -225,7 +223,7 @@ final class LocalSearches implements AutoCloseable {
                     if (clock.nanos() - endNanos < 0) {
                         searchLater(search, endNanos, done);
                     } else {
-                        done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, () -> reply.error(STILL_READS))));
+                        done.accept(replies.write(reply -> ServedSlots.answerForNone(reply, () -> reply.error(STILL_READS))));
                     }
                     return;
                 }
@@ -239,7 +237,7 @@ final class LocalSearches implements AutoCloseable {
             });
         } catch (RejectedExecutionException _) {
             // while the node stops, the others ask its replica
-            done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, closed ? reply::nullBulk : () -> reply.error(TOO_MANY))));
+            done.accept(replies.write(reply -> ServedSlots.answerForNone(reply, closed ? reply::nullBulk : () -> reply.error(TOO_MANY))));
         }
     }
 
@@ -290,60 +288,13 @@ final class LocalSearches implements AutoCloseable {
     }
 
     private ByteBuf reply(Search search, long stepsEndNanos) {
-        SlotQuestion asked = search.asked;
         applyDefinitions();
-        return replies.write(reply -> {
-            long mark = reply.buffer().mark();
-            for (int i = 0; i < TRIES; i++) {
-                reply.buffer().rewind(mark);
-                SlotSet current = current(asked.slots());
-                SlotSet served = served(asked).and(current);
-                answer(reply, served, () -> run(search, served, stepsEndNanos, reply));
-                // the keys of a slot that was handed over may be deleted before the search has read them
-                if (served(asked).containsAll(served)) {
-                    return;
-                }
-            }
-            reply.buffer().rewind(mark);
-            answer(reply, SlotSet.EMPTY, reply::nullBulk);
-        });
+        return replies.write(reply -> servedSlots.answer(reply, search.asked, served -> run(search, served, stepsEndNanos, reply)));
     }
 
-    private void answer(ReplyWriter reply, SlotSet covered, Runnable found) {
-        reply.array(3);
-        reply.bulk(covered.toString());
-        Map<String, SlotSet> migrating = migrating(covered);
-        reply.array(2L * migrating.size());
-        migrating.forEach((target, slots) -> {
-            reply.bulk(target);
-            reply.bulk(slots.toString());
-        });
-        found.run();
-    }
-
-    /** The slots of this node whose keys move one by one, by the node that gets them. */
-    private Map<String, SlotSet> migrating(SlotSet covered) {
-        ClusterView now = view.get();
-        Map<String, SlotSet> migrating = new HashMap<>();
-        if (now != null && !now.migrating().isEmpty()) {
-            now.migrating().forEach((slot, target) -> {
-                if (covered.contains(slot)) {
-                    migrating.merge(target.id().toString(), SlotSet.of(slot), SlotSet::plus);
-                }
-            });
-        }
-        return migrating;
-    }
-
-    /** Leaves out the slots to which another node may already accept writes, if reads are linearizable. */
-    private SlotSet current(SlotSet slots) {
-        if (!condition.linearizable()) {
-            return slots;
-        }
-        if (condition.handsOver() || condition.replica()) {
-            return SlotSet.EMPTY;
-        }
-        return condition.restrictions().isActive(Restriction.HELD_SLOTS) ? slots.filter(slot -> !condition.holds(slot)) : slots;
+    @Override
+    public boolean writes(Request request) {
+        return deletes(request);
     }
 
     /** Whether a request to the nodes deletes keys. */
@@ -351,31 +302,13 @@ final class LocalSearches implements AutoCloseable {
         return request.is(0, "FT.DROPINDEX");
     }
 
-    /** The slots that this node or its primary owns, or imports. A replica that has not been in sync may lack whole slots. */
-    private SlotSet served(SlotQuestion asked) {
-        ClusterView now = view.get();
-        if (now == null || condition.loading() || !linked.getAsBoolean()) {
-            return SlotSet.EMPTY;
-        }
-        Served latest = known;
-        if (latest == null || latest.view != now) {
-            latest = new Served(now, SlotSet.of(IntStream.range(0, Slot.COUNT).filter(now::isOfMyShard)));
-            known = latest;
-        }
-        return asked.imported() ? asked.slots().filter(slot -> now.isOfMyShard(slot) || now.importingFrom(slot) != null)
-                : asked.slots().and(latest.slots);
-    }
-
-    /** The slots of a view. Computing them takes longer than a short search. */
-    private record Served(ClusterView view, SlotSet slots) {}
-
     private void run(Search search, SlotSet served, long stepsEndNanos, ReplyWriter reply) {
         Request request = search.request;
         long mark = reply.buffer().mark();
         try {
             long nowMs = clock.unixMs();
             if (nowMs > search.endMs) {
-                throw new CommandException(SearchCall.TIMED_OUT);
+                throw new CommandException(Shards.TIMED_OUT);
             }
             indexes.takeNotes(nowMs);
             long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);

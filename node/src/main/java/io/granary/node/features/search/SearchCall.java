@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.node.shards.Shards;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CallSettings;
@@ -14,7 +15,6 @@ import java.util.random.RandomGenerator;
 final class SearchCall extends SlotCall {
 
     static final long ANY_TIME = Long.MAX_VALUE;
-    static final String TIMED_OUT = "Timeout limit was reached";
 
     /** A search needs more time than its thread has. */
     static final class LongerException extends RuntimeException {
@@ -59,7 +59,7 @@ final class SearchCall extends SlotCall {
         }
         if (clock.unixMs() > endMs) {
             progress.close();
-            throw new CommandException(TIMED_OUT);
+            throw new CommandException(Shards.TIMED_OUT);
         }
     }
 }

@@ -21,6 +21,10 @@ import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.routing.Router;
+import io.granary.node.shards.LaterReplies;
+import io.granary.node.shards.ShardConnections;
+import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.resp.Request;
@@ -70,7 +74,7 @@ public final class SearchService implements NodeFeature {
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
         Definitions changes = new Definitions(definitions, keyspace);
-        Shards shards = new Shards(view, local, connections, reads, clock);
+        Shards shards = new Shards("SEARCH", view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
             synchronized (this) {
                 return random.split();

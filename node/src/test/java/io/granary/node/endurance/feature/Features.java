@@ -54,6 +54,7 @@ public final class Features {
                 new StandalonePort(standalonePort),
                 new StandaloneScans(standalonePort),
                 new StandaloneScripts(standalonePort),
+                new TimeSeries(),
                 new Tracking(),
                 new WholeScripts(),
                 new WordsAndVectors(),

@@ -11,6 +11,8 @@ import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.Shutdown;
+import io.granary.node.shards.LaterReplies;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;

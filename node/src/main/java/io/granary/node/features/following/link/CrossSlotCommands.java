@@ -225,6 +225,9 @@ final class CrossSlotCommands implements AutoCloseable {
      * @param everyDatabase whether the command may have changed other databases, too
      */
     private NativeBytes result(ScratchKeyspace keyspace, Command<NodeCall> command, int database, long nowMs, boolean everyDatabase) {
+        if (command.name().equals("TS.CREATERULE")) {
+            throw new CommandException("the keys of a compaction rule must be in one slot");
+        }
         Map<ByteBuffer, Boolean> written = new LinkedHashMap<>();
         command.keys(request, (argument, flags) -> written.merge(
                 ByteBuffer.wrap(request.toBytes(argument)), (flags & KeyFlag.RO.bit()) == 0, Boolean::logicalOr));

@@ -7,10 +7,10 @@ import io.granary.slots.command.Command;
 import io.granary.slots.packed.NativeBytes;
 import java.util.Set;
 
-/** Splits requests whose keys do not depend on each other: DEL, UNLINK and MSET. */
+/** Splits requests whose keys do not depend on each other: DEL, UNLINK, MSET and TS.MADD. */
 final class MultiKeySplitter {
 
-    private static final Set<String> NAMES = Set.of("DEL", "UNLINK", "MSET", "MSETNX");
+    private static final Set<String> NAMES = Set.of("DEL", "UNLINK", "MSET", "MSETNX", "TS.MADD");
 
     private MultiKeySplitter() {}
 
@@ -28,7 +28,7 @@ final class MultiKeySplitter {
     static void forEach(Request request, Command<?> command, Part part) {
         // the log only has an MSETNX that has set all keys
         boolean sets = command.name().startsWith("MSET");
-        int step = sets ? 2 : 1;
+        int step = sets ? 2 : command.name().equals("TS.MADD") ? 3 : 1;
         for (int key = 1; key + step <= request.count(); key += step) {
             part.take(sets ? "SET" : command.name(), key, step);
         }

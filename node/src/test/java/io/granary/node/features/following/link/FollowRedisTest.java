@@ -102,7 +102,7 @@ class FollowRedisTest {
     @EachOldServer
     void definitionsOfIndexesArePassedOverAndAnUnknownCommandNamesTheWayOut(FollowedProgram program) throws IOException {
         try (RedisServer source = program.start("--repl-diskless-sync-delay", "0", "--rename-command", "SADD", "FT._CREATEIFNX",
-                "--rename-command", "PFADD", "TS.ADD", "--rename-command", "LPUSH", "FT.ALTER"); EmbeddedCluster cluster = start(2)) {
+                "--rename-command", "PFADD", "GRAPH.QUERY", "--rename-command", "LPUSH", "FT.ALTER"); EmbeddedCluster cluster = start(2)) {
             follow(cluster, source);
             awaitReached(source, cluster);
 
@@ -115,8 +115,8 @@ class FollowRedisTest {
             assertThat(digests(cluster, "0")).containsOnlyKeys("{a}later");
             assertThat(status(cluster)).contains("\"newCopies\":0");
 
-            source.ask("TS.ADD", "cpu", "1", "2");
-            await().untilAsserted(() -> assertThat(status(cluster)).contains("--leave-out TS.ADD"));
+            source.ask("GRAPH.QUERY", "cpu", "1", "2");
+            await().untilAsserted(() -> assertThat(status(cluster)).contains("--leave-out GRAPH.QUERY"));
         }
     }
 

@@ -1,10 +1,9 @@
-package io.granary.node.features.search;
+package io.granary.node.shards;
 
-import io.granary.modules.search.NodeSearch;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
@@ -17,12 +16,12 @@ final class ShardQuestion implements AutoCloseable {
     /** The heap for the objects of a decoded reply, for each of its lines. */
     private static final int LINE_BYTES = 20;
 
-    private static final CommandException OVER = new CommandException(SearchCall.TIMED_OUT);
+    private static final CommandException OVER = new CommandException(Shards.TIMED_OUT);
 
     final byte[][] request;
 
-    /** For scores: see {@link NodeSearch#run}. */
-    final String statistics;
+    /** What the nodes need beside the request. */
+    final String note;
 
     final long endNanos;
 
@@ -32,16 +31,16 @@ final class ShardQuestion implements AutoCloseable {
     /** Why the latest node has given no result; empty if none has told. */
     private String reason = "";
 
-    ShardQuestion(byte[][] request, String statistics, long endNanos, RowMemory memory) {
+    ShardQuestion(byte[][] request, String note, long endNanos, RowMemory memory) {
         this.request = request;
-        this.statistics = statistics;
+        this.note = note;
         this.endNanos = endNanos;
         this.memory = memory;
     }
 
     /** The request for another node. */
-    byte[] encode(SlotQuestion wanted) {
-        byte[][] head = {bytes("CLUSTER"), bytes("SEARCH"), bytes(wanted.toString()), bytes(statistics)};
+    byte[] encode(String subcommand, SlotQuestion wanted) {
+        byte[][] head = {bytes("CLUSTER"), bytes(subcommand), bytes(wanted.toString()), bytes(note)};
         byte[][] whole = new byte[head.length + request.length][];
         System.arraycopy(head, 0, whole, 0, head.length);
         System.arraycopy(request, 0, whole, head.length, request.length);

@@ -1,10 +1,10 @@
-package io.granary.node.features.search;
+package io.granary.node.shards;
+
+import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
-import io.granary.modules.search.NodeSearch;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.network.NodeConnection;
@@ -14,6 +14,7 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.RowMemory;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,35 +35,52 @@ import org.jspecify.annotations.Nullable;
  * Asks all shards of the cluster the same question. Each slot is asked for at its owner, and each reply names the slots that it covers.
  * While slots move, some are missing, and are asked for again at their new owners. So each key counts exactly once.
  */
-final class Shards {
+public final class Shards {
 
     /** How long a single node may need for its answer, unless the client sets a TIMEOUT. */
-    static final long NODE_TIMEOUT_MS = 15_000;
+    public static final long NODE_TIMEOUT_MS = 15_000;
+
+    public static final String TIMED_OUT = "Timeout limit was reached";
 
     private static final long RETRY_MS = 20;
     private static final long POLL_MS = 50;
-    /** The beginning of the error of Redis and Valkey, which cannot answer a shard's request. */
+    /** The beginning of the error of Redis, Valkey and older releases, which cannot answer a shard's request. */
     private static final String FOREIGN = "ERR unknown subcommand";
     /**
      * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index,
      * cannot confirm what they have read, or do not run Granary.
      */
-    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", "TRYAGAIN", FOREIGN);
+    private static final List<String> LATER = List.of("UNKNOWNINDEX", "LOADING", "MASTERDOWN", "TRYAGAIN", FOREIGN);
     /** After so many tries, no replica has answered for a node that does not run Granary. */
     private static final int FOREIGN_ROUNDS = 5;
 
     private static final String UNSERVED = "CLUSTERDOWN Hash slot not served";
 
     private final Supplier<@Nullable ClusterView> view;
-    private final LocalSearches local;
+    private final String subcommand;
+    private final Local local;
     private final ShardConnections others;
     private final Supplier<ConfirmedReads> reads;
     private final Clock clock;
     private volatile @Nullable Owners known;
 
-    Shards(
-            Supplier<@Nullable ClusterView> view, LocalSearches local, ShardConnections others, Supplier<ConfirmedReads> reads,
+    /** This node's part in a question. */
+    @FunctionalInterface
+    public interface Local {
+
+        /** @param done gets a reply of {@link ServedSlots}, which it releases */
+        void search(Request request, SlotQuestion asked, String note, Consumer<ByteBuf> done);
+
+        default boolean writes(Request request) {
+            return false;
+        }
+    }
+
+    /** @param subcommand of CLUSTER, with the arguments {@code slots note command [argument ...]} */
+    public Shards(
+            String subcommand, Supplier<@Nullable ClusterView> view, Local local, ShardConnections others, Supplier<ConfirmedReads> reads,
             Clock clock) {
+        this.subcommand = subcommand;
         this.reads = reads;
         this.view = view;
         this.local = local;
@@ -78,21 +97,21 @@ final class Shards {
     private record Part(SlotSet covered, Map<String, SlotSet> migrating, Frame found) {}
 
     /** The number of shards that own slots; at least 1. */
-    int count() {
+    public int count() {
         ClusterView now = view.get();
         return now == null ? 1 : owners(now).size();
     }
 
     /**
-     * Returns the parts of the reply, which together cover all slots. Not for an event loop.
+     * Returns the parts of the reply, which together cover some slots. Not for an event loop.
      *
-     * @param statistics for scores: see {@link NodeSearch#run}
+     * @param note what the nodes need beside the request
      * @param memory takes the heap for the parts
      * @throws CommandException if a node refuses the request, or if no node answers for some slot in time
      */
-    List<Frame> ask(byte[][] request, String statistics, long timeoutMs, RowMemory memory) throws InterruptedException {
-        try (ShardQuestion question = new ShardQuestion(request, statistics, endNanos(timeoutMs), memory)) {
-            return ask(question, timeoutMs);
+    public List<Frame> ask(SlotSet slots, byte[][] request, String note, long timeoutMs, RowMemory memory) throws InterruptedException {
+        try (ShardQuestion question = new ShardQuestion(request, note, endNanos(timeoutMs), memory)) {
+            return ask(slots, question, timeoutMs);
         }
     }
 
@@ -100,9 +119,9 @@ final class Shards {
         return clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
-    private List<Frame> ask(ShardQuestion question, long timeoutMs) throws InterruptedException {
+    private List<Frame> ask(SlotSet slots, ShardQuestion question, long timeoutMs) throws InterruptedException {
         List<Frame> found = new ArrayList<>();
-        SlotSet missing = SlotSet.ALL;
+        SlotSet missing = slots;
         Map<String, SlotSet> migrating = new HashMap<>();
         int round = 0;
         while (!missing.isEmpty()) {
@@ -124,12 +143,12 @@ final class Shards {
                     question.failed(error.text());
                     if (round > FOREIGN_ROUNDS && error.text().startsWith(FOREIGN)) {
                         throw new CommandException(
-                                UNSERVED + ": a node that does not run Granary owns some of the slots " + missing);
+                                UNSERVED + ": a node that does not run Granary, or an older release, owns some of the slots " + missing);
                     }
                 } else if (!part.covered.isEmpty()) {
                     found.add(part.found);
                     missing = missing.minus(part.covered);
-                    part.migrating.forEach((target, slots) -> migrating.merge(target, slots, SlotSet::plus));
+                    part.migrating.forEach((target, moving) -> migrating.merge(target, moving, SlotSet::plus));
                 }
             }
         }
@@ -147,7 +166,7 @@ final class Shards {
     private CommandException unanswered(ClusterView now, SlotSet missing, long timeoutMs, ShardQuestion question) {
         boolean failed = owners(now).entrySet().stream()
                 .anyMatch(owner -> hasFailed(owner.getKey()) && !owner.getValue().and(missing).isEmpty());
-        return new CommandException((failed ? UNSERVED : SearchCall.TIMED_OUT) + ": no node has answered for the slots " + missing
+        return new CommandException((failed ? UNSERVED : TIMED_OUT) + ": no node has answered for the slots " + missing
                 + " within " + timeoutMs + " ms" + question.reason());
     }
 
@@ -174,11 +193,11 @@ final class Shards {
             }
         }
         throw new CommandException(
-                (isOver(question) ? SearchCall.TIMED_OUT : UNSERVED) + ": the slots " + wanted.slots() + " are moving" + question.reason());
+                (isOver(question) ? TIMED_OUT : UNSERVED) + ": the slots " + wanted.slots() + " are moving" + question.reason());
     }
 
     /** Asks a single node. Returns null if it does not answer. */
-    @Nullable Frame askNode(NodeView node, byte[][] request, String note, RowMemory memory) {
+    public @Nullable Frame askNode(NodeView node, byte[][] request, String note, RowMemory memory) {
         try (ShardQuestion question = new ShardQuestion(request, note, endNanos(NODE_TIMEOUT_MS), memory)) {
             return askNode(node, question, new SlotQuestion(SlotSet.EMPTY, false));
         }
@@ -281,7 +300,7 @@ final class Shards {
             Asked one = new Asked(node, others.take(node));
             asked.add(one);
             one.connection.guard(question::admit);
-            one.connection.begin(question.encode(wanted));
+            one.connection.begin(question.encode(subcommand, wanted));
         } catch (IOException failure) {
             // asked for again, perhaps at another node
             question.failed(node.address() + ": " + failure.getMessage());
@@ -333,8 +352,8 @@ final class Shards {
         Request own = InternalRequests.of(question.request);
         ConfirmedReads confirmed = reads.get();
         int term = confirmed.term();
-        boolean waits = confirmed.applies(LocalSearches.deletes(own));
-        local.search(own, wanted, question.statistics, reply -> {
+        boolean waits = confirmed.applies(local.writes(own));
+        local.search(own, wanted, question.note, reply -> {
             try {
                 answer.complete(decode(reply, question));
             } catch (RuntimeException | Error fault) {

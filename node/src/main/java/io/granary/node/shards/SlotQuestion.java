@@ -1,4 +1,4 @@
-package io.granary.node.features.search;
+package io.granary.node.shards;
 
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -11,12 +11,12 @@ import java.util.stream.IntStream;
  *
  * @param imported whether the node does not own the slots, but gets their keys one by one from their owner ({@code CLUSTER SETSLOT})
  */
-record SlotQuestion(SlotSet slots, boolean imported) {
+public record SlotQuestion(SlotSet slots, boolean imported) {
 
     private static final String IMPORTED = "+";
 
     /** Reads the text of {@link #toString}. */
-    static SlotQuestion of(String text) {
+    public static SlotQuestion of(String text) {
         boolean imported = text.startsWith(IMPORTED);
         return new SlotQuestion(slots(imported ? text.substring(1) : text), imported);
     }

@@ -1,6 +1,5 @@
-package io.granary.modules.search.rows;
+package io.granary.slots.command;
 
-import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapShare;
 
 /** The heap that the steps of one request occupy with collected rows. All requests together have a limit. */

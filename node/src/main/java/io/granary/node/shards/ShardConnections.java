@@ -1,4 +1,4 @@
-package io.granary.node.features.search;
+package io.granary.node.shards;
 
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /** The connections through which this node asks others to search. They are used again, because a new one has to log in first. */
-final class ShardConnections implements AutoCloseable {
+public final class ShardConnections implements AutoCloseable {
 
     /** So many connections to each node wait for the next search. */
     private static final int IDLE_MAX = 16;
@@ -20,7 +20,7 @@ final class ShardConnections implements AutoCloseable {
     private final Map<NodeId, Deque<NodeConnection>> idle = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    ShardConnections(NodeConnector connector) {
+    public ShardConnections(NodeConnector connector) {
         this.connector = connector;
     }
 

@@ -1,6 +1,7 @@
-package io.granary.node.features.search;
+package io.granary.node.shards;
 
-import io.granary.modules.search.rows.RowMemory;
+import static org.awaitility.Awaitility.await;
+
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.Suspension;
@@ -11,6 +12,7 @@ import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.memory.AllocationGate;
@@ -24,7 +26,7 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /** Answers clients from other threads than their event loop. Meanwhile they are blocked. */
-final class LaterReplies {
+public final class LaterReplies {
 
     private static final String TIMED_OUT = "ERR the nodes of the cluster have not answered in time";
 
@@ -45,7 +47,7 @@ final class LaterReplies {
     };
 
     /** @param share the heap for what other nodes send */
-    LaterReplies(Supplier<ByteBufAllocator> allocator, HeapShare share, MemoryBudget budget, Faults faults) {
+    public LaterReplies(Supplier<ByteBufAllocator> allocator, HeapShare share, MemoryBudget budget, Faults faults) {
         this.allocator = allocator;
         this.share = share;
         this.budget = budget;
@@ -54,14 +56,14 @@ final class LaterReplies {
 
     /** Writes a reply. It may wait for other nodes. */
     @FunctionalInterface
-    interface Work {
+    public interface Work {
 
         /** @param memory the heap for what other nodes send */
         void write(ReplyWriter reply, RowMemory memory) throws IOException, InterruptedException;
     }
 
     /** Returns work that starts over after a cache has evicted keys for it. The given work must have no effect if it fails. */
-    Work repeatedForMemory(Work work) {
+    public Work repeatedForMemory(Work work) {
         return (reply, memory) -> {
             long mark = reply.buffer().mark();
             Claimant claimant = newClaimant();
@@ -82,23 +84,28 @@ final class LaterReplies {
 
     /** Whether this node lacks memory. The error of another node has the same text, but is another object. */
     @SuppressWarnings("ReferenceEquality")
-    static boolean isOwnShortage(CommandException error) {
+    public static boolean isOwnShortage(CommandException error) {
         return error == Errors.BEYOND_LIMIT;
     }
 
-    Claimant newClaimant() {
+    public Claimant newClaimant() {
         return budget.claims().newClaimant();
     }
 
     /** Blocks a client until a virtual thread has written its reply. On the client's event loop. */
-    void answer(ClientSession session, long timeoutMs, Work work) {
+    public void answer(ClientSession session, long timeoutMs, Work work) {
+        answer(session, timeoutMs, work, () -> { });
+    }
+
+    /** @param before as for {@link #send} */
+    public void answer(ClientSession session, long timeoutMs, Work work, Runnable before) {
         BlockedClient client = block(session, timeoutMs);
         boolean resp3 = session.resp3();
-        faults.threads().startVirtual("cluster-search", () -> send(client, write(resp3, work), () -> { }));
+        faults.threads().startVirtual("cluster-search", () -> send(client, write(resp3, work), before));
     }
 
     /** Blocks a client until {@link #send}. */
-    static BlockedClient block(ClientSession session, long timeoutMs) {
+    public static BlockedClient block(ClientSession session, long timeoutMs) {
         return session.suspension().block(timeoutMs, reply -> reply.error(TIMED_OUT));
     }
 
@@ -107,7 +114,7 @@ final class LaterReplies {
      *
      * @param before runs on the client's event loop when the reply is written
      */
-    static void send(BlockedClient client, ByteBuf reply, Runnable before) {
+    public static void send(BlockedClient client, ByteBuf reply, Runnable before) {
         if (client.claim()) {
             client.reply(Suspension.NO_WRITE, writer -> {
                 before.run();
@@ -145,7 +152,7 @@ final class LaterReplies {
     }
 
     /** Runs a search within the memory limit. Unlike the indexing on the same thread, it can be refused. */
-    void withinLimit(Runnable search) {
+    public void withinLimit(Runnable search) {
         AllocationGate previous = AllocationGate.install(gate);
         try {
             search.run();
@@ -155,12 +162,12 @@ final class LaterReplies {
     }
 
     /** Writes into a buffer, which the caller releases. The writer gets a {@link CommandException} if the memory runs out. */
-    ByteBuf write(Consumer<ReplyWriter> writer) {
+    public ByteBuf write(Consumer<ReplyWriter> writer) {
         return write(writer, bytes -> !budget.refuses(bytes));
     }
 
     /** As {@link #write(Consumer)}, on a thread that holds no lock of a slot, and so can wait while a cache evicts keys. */
-    ByteBuf writeEvicting(Consumer<ReplyWriter> writer) {
+    public ByteBuf writeEvicting(Consumer<ReplyWriter> writer) {
         return write(writer, budget.claims()::await);
     }
 

@@ -1,0 +1,252 @@
+package io.granary.modules.timeseries;
+
+import io.granary.modules.timeseries.storage.Accumulator;
+import io.granary.modules.timeseries.storage.Aggregator;
+import io.granary.modules.timeseries.storage.Buckets;
+import io.granary.modules.timeseries.storage.DuplicatePolicy;
+import io.granary.modules.timeseries.storage.Links;
+import io.granary.modules.timeseries.storage.Rule;
+import io.granary.modules.timeseries.storage.Sample;
+import io.granary.modules.timeseries.storage.Series;
+import io.granary.modules.timeseries.storage.SeriesEditor;
+import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.tree.ByteTree;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the destinations of a source series up to date after a change of its samples, for one call. */
+final class Compactions {
+
+    private final SlotCall call;
+    private final SeriesEditor source;
+    private final Links links;
+
+    Compactions(SlotCall call, SeriesEditor source) {
+        this.call = call;
+        this.source = source;
+        this.links = source.links();
+    }
+
+    // -- links
+
+    static Stream<String> peers(Links links) {
+        return Stream.concat(Stream.ofNullable(links.source()), links.rules().stream().map(Rule::destination));
+    }
+
+    static boolean isNamed(SlotStore store, long record, String key) {
+        return store.keyLength(record) == key.length() && SeriesArguments.key(store, record).equals(key);
+    }
+
+    /** Opens a series of the call's slot for a change. If it has expired, its removal is replicated before the change. */
+    static @Nullable SeriesEditor edit(SlotCall call, String key) {
+        long record = call.lookupWrite(SeriesArguments.bytes(key));
+        return isSeries(call.store(), record) ? SeriesEditor.of(call.store(), record, call.trees().bytes()) : null;
+    }
+
+    static boolean isSeries(SlotStore store, long record) {
+        return record != SlotStore.NONE && store.type(record) == ValueType.TIME_SERIES.code
+                && !(store.mayHaveNotes() && store.notes().isDamaged(record));
+    }
+
+    /** The links of the series under a key; none if there is no series. */
+    @FunctionalInterface
+    interface Peers {
+
+        Links linksOf(String key);
+
+        /** Does not remove expired keys. */
+        static Peers toRead(SlotStore store, ByteTree tree, LongPredicate hasExpired) {
+            return key -> {
+                long record = store.find(SeriesArguments.bytes(key));
+                return isSeries(store, record) && !hasExpired.test(record) ? Series.of(store, record, tree).links() : Links.NONE;
+            };
+        }
+
+        static Peers toRead(SlotCall call) {
+            return toRead(call.store(), call.trees().bytes(), record -> call.hasExpired(call.store(), record));
+        }
+
+        static Peers toWrite(SlotCall call) {
+            return key -> {
+                Series peer = edit(call, key);
+                return peer == null ? Links.NONE : peer.links();
+            };
+        }
+
+        /** The links that the other keys confirm. */
+        default Links active(Links links) {
+            return new Links(links.key(), ruleOf(links) == null ? null : links.source(),
+                    links.rules().stream().filter(rule -> isDestination(linksOf(rule.destination()), links)).toList());
+        }
+
+        /** The aggregate of the open bucket, which the source has not written to a destination yet. */
+        default @Nullable Sample latest(Series destination) {
+            Rule rule = ruleOf(destination.links());
+            Sample latest = rule == null ? null : rule.latest();
+            return latest != null && (destination.isEmpty() || latest.timestamp() > destination.lastTimestamp()) ? latest : null;
+        }
+
+        private @Nullable Rule ruleOf(Links destination) {
+            return destination.source() == null ? null : linksOf(destination.source()).ruleFor(destination.key());
+        }
+    }
+
+    /** Rules cannot be chained, so a series is never its own destination. */
+    private static boolean isDestination(Links destination, Links source) {
+        return source.key().equals(destination.source()) && destination.rules().isEmpty();
+    }
+
+    /** Reports a change of a key that the request does not name. */
+    static void changed(SlotCall call, SeriesEditor series, @Nullable String event) {
+        SlotStore store = call.store();
+        store.changed(store.memory(), store.keyOffset(series.record()), store.keyLength(series.record()), event);
+    }
+
+    /**
+     * Replicates a series and its peers as they are, because a change has run out of memory after some of its steps. The request itself
+     * would run to its end on a replica.
+     */
+    static void repeatWhole(SlotCall call, SeriesEditor series) {
+        if (call.recording() && series.hasLinks()) {
+            SlotStore store = call.store();
+            TimeSeriesKind.repeat(call.effects(), store, series.record());
+            peers(series.links()).mapToLong(peer -> store.find(SeriesArguments.bytes(peer))).filter(record -> isSeries(store, record))
+                    .forEach(record -> TimeSeriesKind.repeat(call.effects(), store, record));
+        }
+    }
+
+    // -- changes of the source
+
+    /** The source has got a new latest sample. */
+    void appended(long timestamp, double value) {
+        keepRules(rule -> {
+            long start = rule.buckets().startOf(timestamp);
+            if (rule.openBucket() == Rule.NO_BUCKET) {
+                rule.accumulator().begin(Buckets.first(start), rule.buckets().end(start));
+                rule.openBucket(Buckets.first(start));
+            } else if (start > rule.openBucket() && !withDestination(rule, destination -> close(rule, destination, timestamp, value))) {
+                return false;
+            }
+            rule.accumulator().add(timestamp, value);
+            return true;
+        });
+    }
+
+    private void close(Rule rule, SeriesEditor destination, long timestamp, double value) {
+        rule.accumulator().follow(timestamp, value);
+        if (put(destination, rule.openBucket(), rule.accumulator())) {
+            changed(call, destination, "ts.add:dest");
+        }
+        long start = rule.buckets().startOf(timestamp);
+        rule.accumulator().advance(start, rule.buckets().end(start));
+        rule.openBucket(start);
+    }
+
+    /** The source has got a late sample, or a new value for a timestamp. */
+    void updated(long timestamp) {
+        keepRules(rule -> withDestination(rule, destination -> {
+            long start = rule.buckets().startOf(timestamp);
+            if (rule.buckets().contains(start, source.lastTimestamp())) {
+                open(rule, start);
+            } else if (recompute(rule, start, destination)) {
+                changed(call, destination, null);
+            }
+        }));
+    }
+
+    /** The source has lost the samples between two timestamps. */
+    void deleted(long from, long to, long formerLast) {
+        keepRules(rule -> withDestination(rule, destination -> {
+            Buckets buckets = rule.buckets();
+            long open = buckets.startOf(formerLast);
+            long first = buckets.startOf(from);
+            long last = buckets.startOf(to);
+            if (first < open) {
+                destination.delete(Buckets.first(first), Buckets.first(last < open ? last : last - buckets.duration()));
+                recompute(rule, first, destination);
+                if (last > first && last < open) {
+                    recompute(rule, last, destination);
+                }
+            }
+            if (last >= open) {
+                reopen(rule, open, destination);
+            }
+            changed(call, destination, null);
+        }));
+    }
+
+    /** Recomputes the open bucket. If it has become empty, the destination's sample for the previous one is withdrawn. */
+    private void reopen(Rule rule, long open, SeriesEditor destination) {
+        long start = rule.buckets().startOf(source.lastTimestamp());
+        if (!source.isEmpty() && (start == open || destination.delete(Buckets.first(start), Buckets.first(start)) > 0)) {
+            open(rule, start);
+        } else {
+            rule.accumulator().begin(0, 0);
+            rule.openBucket(Rule.NO_BUCKET);
+        }
+    }
+
+    private void open(Rule rule, long start) {
+        accumulate(rule.buckets(), start, rule.accumulator());
+        rule.openBucket(Buckets.first(start));
+    }
+
+    /** Writes the aggregate of a closed bucket. Returns false if there is none. */
+    private boolean recompute(Rule rule, long start, SeriesEditor destination) {
+        Accumulator accumulator = new Accumulator(rule.accumulator().aggregator(), false);
+        accumulate(rule.buckets(), start, accumulator);
+        return put(destination, Buckets.first(start), accumulator);
+    }
+
+    private void accumulate(Buckets buckets, long start, Accumulator into) {
+        long first = Buckets.first(start);
+        long last = buckets.last(start);
+        boolean weighted = into.aggregator() == Aggregator.TWA;
+        into.begin(first, buckets.end(start));
+        if (weighted) {
+            into.precede(new SampleCursor(source, 0, first - 1, true).nextNumber());
+        }
+        for (SampleCursor samples = new SampleCursor(source, first, last, false); samples.next(); ) {
+            into.add(samples.timestamp(), samples.value());
+        }
+        Sample next = weighted && last < Long.MAX_VALUE ? new SampleCursor(source, last + 1, Long.MAX_VALUE, false).nextNumber() : null;
+        if (next != null) {
+            into.follow(next.timestamp(), next.value());
+        }
+    }
+
+    private static boolean put(SeriesEditor destination, long timestamp, Accumulator aggregate) {
+        return aggregate.hasSamples() && timestamp >= destination.retainedFrom()
+                && destination.put(timestamp, aggregate.result(), DuplicatePolicy.LAST);
+    }
+
+    /** Returns false if the rule has no destination any more. */
+    private boolean withDestination(Rule rule, Consumer<SeriesEditor> change) {
+        SeriesEditor destination = edit(call, rule.destination());
+        if (destination == null || !isDestination(destination.links(), links)) {
+            return false;
+        }
+        change.accept(destination);
+        return true;
+    }
+
+    /** Updates each rule, and stores those for which the update returns true. */
+    private void keepRules(Predicate<Rule> update) {
+        if (!links.rules().isEmpty()) {
+            List<Rule> kept = new ArrayList<>();
+            for (Rule rule : links.rules()) {
+                if (update.test(rule)) {
+                    kept.add(rule);
+                }
+            }
+            source.links(new Links(links.key(), links.source(), kept));
+        }
+    }
+}

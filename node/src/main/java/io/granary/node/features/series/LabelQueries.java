@@ -1,0 +1,250 @@
+package io.granary.node.features.series;
+
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.NOSCRIPT;
+import static io.granary.slots.command.CommandFlag.NO_MULTI;
+import static io.granary.slots.command.CommandFlag.READONLY;
+
+import io.granary.gossip.ClusterView;
+import io.granary.modules.timeseries.LabelQuery;
+import io.granary.node.acl.PermissionCheck;
+import io.granary.node.acl.UserRules;
+import io.granary.node.client.ClientSession;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.ConfirmedReads;
+import io.granary.node.dispatch.InternalRequests;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.Faults;
+import io.granary.node.features.NodeFeature;
+import io.granary.node.network.NodeConnector;
+import io.granary.node.routing.Router;
+import io.granary.node.shards.LaterReplies;
+import io.granary.node.shards.ServedSlots;
+import io.granary.node.shards.ShardConnections;
+import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
+import io.granary.node.system.Clock;
+import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
+import io.granary.resp.Request;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.RowMemory;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.packed.NativeBytes;
+import io.netty.buffer.ByteBufAllocator;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Answers label queries of clients and of other nodes. Each runs on a virtual thread, while its client is blocked. */
+public final class LabelQueries implements NodeFeature {
+
+    private static final String SUBCOMMAND = "SERIES";
+    private static final String PREFIX = "TS.";
+
+    /** The first argument of CLUSTER SERIES that belongs to the client's request. */
+    private static final int REQUEST = 4;
+
+    private static final CommandException IN_TRANSACTION =
+            new CommandException("Can not run multi sharded command inside a multi exec, lua, or when blocking is not allowed");
+    private static final CommandException STOPPING = new CommandException("TRYAGAIN this node stops");
+
+    /** @param linked see {@link ServedSlots} */
+    public record Services(
+            Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, NodeConnector connector,
+            Supplier<ConfirmedReads> reads, Supplier<ByteBufAllocator> allocator, Clock clock, Faults faults) {}
+
+    /** What a node needs to know of the client. */
+    private record Scope(int database, boolean mayReadAll) {
+
+        Scope(NodeCall call) {
+            this(call.database(), call.mayReadAllKeys());
+        }
+
+        static Scope parse(String note, Keyspace keyspace) {
+            Scope scope = note.matches("[01]\\d{1,9}") ? new Scope(Integer.parseInt(note.substring(1)), note.startsWith("1")) : null;
+            if (scope == null || scope.database >= keyspace.databases()) {
+                throw Errors.DB_INDEX_OUT_OF_RANGE;
+            }
+            return scope;
+        }
+
+        String note() {
+            return (mayReadAll ? "1" : "0") + database;
+        }
+    }
+
+    private final Keyspace keyspace;
+    private final Services services;
+    private final LaterReplies replies;
+    private final ServedSlots served;
+    private final ShardConnections connections;
+    private final Shards shards;
+
+    /** Each search holds the read lock, so that the data are not freed meanwhile. */
+    private final ReadWriteLock running = new ReentrantReadWriteLock();
+
+    private volatile boolean closed;
+
+    public LabelQueries(Keyspace keyspace, Services services) {
+        this.keyspace = keyspace;
+        this.services = services;
+        replies = new LaterReplies(services.allocator, keyspace.heapShare(), services.condition.budget(), services.faults);
+        served = new ServedSlots(services.view, services.condition, services.linked);
+        connections = new ShardConnections(services.connector);
+        shards = new Shards(SUBCOMMAND, services.view,
+                (request, asked, note, done) -> done.accept(replies.writeEvicting(reply -> answerShard(reply, request, asked, note))),
+                connections, services.reads, services.clock);
+    }
+
+    @Override
+    public List<Command<NodeCall>> commands() {
+        List<Command<NodeCall>> rows = new ArrayList<>(LabelQuery.<NodeCall>table(kind -> call -> answer(call, kind)));
+        if (keyspace.clustered()) {
+            rows.addAll(Command.family(Group.CLUSTER,
+                    Command.of("CLUSTER " + SUBCOMMAND, "slots scope command [argument ...]", this::answerNode)
+                            .doc("Granary 0.7.0", "That of the command.",
+                                    "An internal command. Returns what a label query finds in the slots of this node.")
+                            .system()
+                            .flags(ADMIN, READONLY, NOSCRIPT, NO_MULTI)));
+            rows.add(Command.<NodeCall>of("TIMESERIES.REFRESHCLUSTER", "", call -> call.reply().ok()).group(Group.TIMESERIES)
+                    .doc("1.6.0", "O(1)", "Does nothing, because label queries always use the current topology.")
+                    .flags(NOSCRIPT));
+        }
+        return rows;
+    }
+
+    // -- clients
+
+    private void answer(NodeCall call, LabelQuery.Kind kind) {
+        LabelQuery query = new LabelQuery(kind, call.request());
+        Scope scope = new Scope(call);
+        Predicate<String> readable = scope.mayReadAll ? _ -> true : readableKeys(call.caller().user().rules());
+        boolean distributed = keyspace.numbers().areDistributed(scope.database);
+        if (call.inTransaction()) {
+            if (distributed) {
+                throw IN_TRANSACTION;
+            }
+            try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
+                query.reply(call.reply(), searchAll(query, scope, call.nowMs(), memory), readable, memory);
+            }
+            return;
+        }
+        byte[][] request = arguments(call.request(), 0);
+        request[0] = (PREFIX + kind).getBytes(StandardCharsets.US_ASCII);
+        SlotSet slots = distributed ? SlotSet.ALL : SlotSet.of(keyspace.numbers().homeSlot(scope.database));
+        replies.answer(call.session(), 0, replies.repeatedForMemory((reply, memory) -> query.reply(reply,
+                keyspace.clustered() ? results(shards.ask(slots, request, scope.note(), Shards.NODE_TIMEOUT_MS, memory))
+                        : searchAll(query, scope, services.clock.unixMs(), memory),
+                readable, memory)));
+    }
+
+    private static Predicate<String> readableKeys(UserRules rules) {
+        PermissionCheck check = new PermissionCheck();
+        NativeBytes bytes = NativeBytes.lasting();
+        Request request = new Request();
+        return key -> {
+            request.begin(bytes.resize(key.length()).copyFrom(MemorySegment.ofArray(key.getBytes(StandardCharsets.ISO_8859_1))));
+            request.add(0, key.length());
+            return check.allowsToRead(rules, request, 0);
+        };
+    }
+
+    private static byte[][] arguments(Request request, int first) {
+        return IntStream.range(first, request.count()).mapToObj(i -> HeapRoom.copy(request, i)).toArray(byte[][]::new);
+    }
+
+    private static List<byte[]> results(List<Frame> parts) {
+        return parts.stream().flatMap(part -> part.items().stream()).map(result -> ((Frame.Bulk) result).bytes()).toList();
+    }
+
+    private List<byte[]> searchAll(LabelQuery query, Scope scope, long nowMs, RowMemory memory) {
+        List<byte[]> results = new ArrayList<>();
+        search(query, scope, SlotSet.ALL, nowMs, result -> {
+            memory.take(result.length);
+            results.add(result);
+        });
+        return results;
+    }
+
+    private void search(LabelQuery query, Scope scope, SlotSet slots, long nowMs, Consumer<byte[]> results) {
+        running.readLock().lock();
+        try {
+            requireOpen();
+            query.search(keyspace, scope.database, slots, nowMs, scope.mayReadAll, this::requireOpen, results);
+        } finally {
+            running.readLock().unlock();
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw STOPPING;
+        }
+    }
+
+    // -- shards
+
+    private void answerNode(NodeCall call) {
+        if (!call.mayReadAllKeys()) {
+            throw new CommandException("NOPERM CLUSTER " + SUBCOMMAND + " needs permission to read all keys");
+        }
+        SlotQuestion asked = SlotQuestion.of(call.request().toText(2));
+        String note = call.request().toText(3);
+        Request request = InternalRequests.of(arguments(call.request(), REQUEST));
+        ClientSession session = call.session();
+        ConfirmedReads confirmed = services.reads.get();
+        int term = session.answers().term();
+        replies.answer(session, 0, (reply, _) -> answerShard(reply, request, asked, note), () -> {
+            if (confirmed.applies(false)) {
+                confirmed.shows(session, false, term, confirmed.endOf(Router.NO_KEYS));
+            }
+        });
+    }
+
+    private void answerShard(ReplyWriter reply, Request request, SlotQuestion asked, String note) {
+        long mark = reply.buffer().mark();
+        try {
+            LabelQuery query = new LabelQuery(Stream.of(LabelQuery.Kind.values()).filter(kind -> request.is(0, PREFIX + kind))
+                    .findFirst().orElseThrow(() -> Errors.SYNTAX), request);
+            Scope scope = Scope.parse(note, keyspace);
+            served.answerByKey(reply, asked, slots -> {
+                long[] count = {0};
+                search(query, scope, slots, services.clock.unixMs(), result -> {
+                    reply.bulk(result);
+                    count[0]++;
+                });
+                reply.arrayBefore(mark, count[0]);
+            });
+        } catch (CommandException refused) {
+            reply.buffer().rewind(mark);
+            reply.error(refused.text());
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        running.writeLock().lock();
+        try {
+            connections.close();
+        } finally {
+            running.writeLock().unlock();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.granary.node.features.series;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.TestNode;
+import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Label queries in a cluster. The transcript has their replies. */
+class LabelQueriesTest {
+
+    private static final int SERIES = 300;
+
+    private static Frame ask(Connection node, String request) {
+        return node.ask(request.split(" "));
+    }
+
+    private static List<String> keys(Connection node) {
+        return ask(node, "TS.QUERYINDEX kind=cpu").items().stream().map(Frame::text).toList();
+    }
+
+    @Test
+    void eachNodeOfANewClusterFindsAllSeriesOfTheSelectedDatabase() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-databases", "2");
+                ClusterConnection<Integer> client = ClusterConnection.to(cluster)) {
+            for (int i = 0; i < SERIES; i++) {
+                client.call("cpu:" + i, "TS.ADD", "cpu:" + i, "1", "2", "LABELS", "kind", "cpu", "host", "h" + i % 3);
+            }
+            for (EmbeddedNode each : cluster.nodes()) {
+                try (Connection node = Connection.to(each.port())) {
+                    assertThat(keys(node)).hasSize(SERIES).isSorted();
+                    assertThat(ask(node, "TS.MGET FILTER host=h1").items()).hasSize(SERIES / 3);
+                    assertThat(ask(node, "TS.QUERYLABELS VALUES host").items()).map(Frame::text).containsExactly("h0", "h1", "h2");
+                    assertThat(node.cli("TS.MRANGE - + FILTER kind=cpu GROUPBY kind REDUCE sum".split(" "))).endsWith("600");
+                    assertThat(node.ask("EVAL", "return redis.call('TS.QUERYINDEX', 'kind=cpu')", "0").text()).contains("multi sharded");
+                    assertThat(ask(node, "timeseries.REFRESHCLUSTER").text()).isEqualTo("OK");
+                    ask(node, "SELECT 1");
+                    assertThat(keys(node)).isEmpty();
+                }
+            }
+        }
+    }
+
+    @Test
+    void aRuleSurvivesAMigrationKeyByKeyAndQueriesFindBothKeysMeanwhile() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2);
+                Connection source = Connection.to(cluster.node(0).port());
+                Connection target = Connection.to(cluster.node(1).port())) {
+            String slot = ask(source, "CLUSTER KEYSLOT {b}").text();
+            String migrate = "MIGRATE 127.0.0.1 " + cluster.node(1).port() + " {b}%s 0 10000";
+            List.of("TS.CREATE {b}raw LABELS kind cpu", "TS.CREATE {b}sums LABELS kind cpu",
+                    "TS.CREATERULE {b}raw {b}sums AGGREGATION sum 10",
+                    "TS.ADD {b}raw 1 5").forEach(request -> assertThat(ask(source, request).isError()).isFalse());
+            ask(target, "CLUSTER SETSLOT " + slot + " IMPORTING " + ask(source, "CLUSTER MYID").text());
+            ask(source, "CLUSTER SETSLOT " + slot + " MIGRATING " + ask(target, "CLUSTER MYID").text());
+
+            assertThat(ask(source, migrate.formatted("sums")).text()).isEqualTo("OK");
+            assertThat(ask(source, "TS.ADD {b}raw 10 1").text()).startsWith("TRYAGAIN");
+            assertThat(source.ask("EVAL", "return redis.call('TS.ADD', KEYS[1], 10, 1)", "1", "{b}raw").text()).startsWith("TRYAGAIN");
+            assertThat(keys(source)).isEqualTo(keys(target)).containsExactly("{b}raw", "{b}sums");
+
+            assertThat(ask(source, migrate.formatted("raw")).text()).isEqualTo("OK");
+            ask(target, "ASKING");
+            assertThat(ask(target, "TS.ADD {b}raw 10 1").text()).isEqualTo("10");
+            ask(target, "ASKING");
+            assertThat(target.cli("TS.GET", "{b}sums")).isEqualTo("1) (integer) 0\n2) 5");
+        }
+    }
+
+    @Test
+    void aUserGetsNoDataOfKeysThatItMayNotRead() throws IOException {
+        try (TestNode node = TestNode.start(); Connection client = Connection.to(node.port())) {
+            List.of("TS.ADD mine 1 1 LABELS kind cpu owner me", "TS.ADD other 1 1 LABELS kind cpu owner you",
+                    "ACL SETUSER reader on nopass %R~mine +@timeseries", "AUTH reader x").forEach(request -> ask(client, request));
+            assertThat(ask(client, "TS.MGET FILTER owner=me").items()).hasSize(1);
+            assertThat(ask(client, "TS.MGET FILTER kind=cpu").text()).startsWith("NOPERM");
+            assertThat(ask(client, "TS.MRANGE - + FILTER kind=cpu GROUPBY kind REDUCE sum").text()).startsWith("NOPERM");
+            assertThat(ask(client, "TS.QUERYLABELS VALUES owner").items()).map(Frame::text).containsExactly("me");
+        }
+    }
+
+    @Test
+    void theIndexFollowsReloadsSwapsAndFlushes() throws IOException {
+        try (TestNode node = TestNode.start("--enable-debug-command", "yes"); Connection client = Connection.to(node.port())) {
+            List.of("TS.CREATE small LABELS kind cpu", "TS.CREATE large LABELS kind cpu long " + "x".repeat(10_000))
+                    .forEach(request -> ask(client, request));
+            for (String requests : List.of("DEBUG RELOAD", "SWAPDB 0 1;SELECT 1", "MOVE small 2;MOVE large 2;SELECT 2")) {
+                List.of(requests.split(";")).forEach(request -> assertThat(ask(client, request).isError()).as(request).isFalse());
+                assertThat(keys(client)).as(requests).containsExactly("large", "small");
+            }
+            ask(client, "FLUSHALL");
+            assertThat(keys(client)).isEmpty();
+        }
+    }
+}
