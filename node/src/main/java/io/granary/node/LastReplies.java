@@ -38,7 +38,7 @@ record LastReplies(ClientListener listener, ClientRegistry registry, List<Standa
             int waiting = sessions.size() + ending.size();
             if (waiting == 0 || clock.nanos() - endNanos >= 0) {
                 // a node that forwards requests into a closed socket would not read the last replies
-                registry.all().forEach(session -> session.dismissIf(ClientSession::standalone));
+                registry.all().forEach(session -> session.relocation().dismissIf(ClientSession::standalone));
                 return waiting;
             }
             LockSupport.parkNanos(POLL_NANOS);

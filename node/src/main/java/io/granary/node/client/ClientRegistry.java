@@ -96,18 +96,18 @@ public final class ClientRegistry {
 
     void add(ClientSession session) {
         accepted.increment();
-        session.summand().begin();
+        session.contribution().begin();
         sessions.put(session.id(), session);
     }
 
     /** Adds the session of this node's primary, which was not accepted from a listener. */
     public void addPrimary(ClientSession session) {
-        session.summand().begin();
+        session.contribution().begin();
         sessions.put(session.id(), session);
     }
 
     void remove(ClientSession session) {
-        session.summand().end();
+        session.contribution().end();
         sessions.remove(session.id());
     }
 
@@ -237,13 +237,13 @@ public final class ClientRegistry {
     public ClientSums sums() {
         ClientSession asking = running();
         if (asking != null && asking.channel().eventLoop().inEventLoop()) {
-            asking.summand().countState();
+            asking.contribution().countState();
         }
         return sums;
     }
 
-    ClientSums.Summand newSummand(ClientSession session) {
-        return sums.new Summand(session);
+    ClientSums.Contribution newContribution(ClientSession session) {
+        return sums.new Contribution(session);
     }
 
     /** See {@link ClientSums#bufferBytes}. */
@@ -339,7 +339,7 @@ public final class ClientRegistry {
         for (ClientSession session : sessions.values()) {
             long soft = limits.output(session).soft();
             if (session.follower() == null && soft != 0 && session.outputBytes() > soft) {
-                session.closeIfSlow();
+                session.channel().eventLoop().execute(() -> session.replies().closeIfOverLimit(0, false));
             }
         }
     }

@@ -1,7 +1,6 @@
 package io.granary.node.client;
 
 import io.granary.node.metrics.LoopStatistics;
-import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -12,17 +11,15 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client connection, from its first event to its end. Only the event loop of the connection uses it, except for the few volatile
  * fields that CLIENT LIST and CLIENT KILL read.
  *
- * <p>{@link SessionInput} runs the requests, one batch for each read. The replies of a batch are sent with one flush, to
- * {@link SessionOutput}, or are withheld. {@link Suspension} knows why the client has to wait, and {@link LastRequests} what still runs
- * when the client has closed the connection.
+ * <p>{@link SessionInput} runs the requests, one batch for each read, and {@link SessionReplies} sends the replies of a batch with one
+ * flush. {@link Suspension} has the reasons why the client waits, {@link LastRequests} what still runs after the client has closed the
+ * connection, and {@link Relocation} its move to another node.
  */
 public final class ClientSession extends ClientState implements LoopBuffers.Room {
 
@@ -42,24 +39,21 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private final ReplyBatch answers;
     private final LoopBuffers buffers;
     private final Suspension suspension;
-    private final ClientSums.Summand summand;
+    private final ClientSums.Contribution contribution;
     private final UnfinishedRequest unfinished = new UnfinishedRequest();
     private final Pushes pushes = new Pushes(this);
     private final PopReplies popReplies = new PopReplies(this);
     private final LastRequests lastRequests = new LastRequests(this);
+    private final Relocation relocation = new Relocation(this);
 
     private @Nullable ChannelHandlerContext context;
     private @Nullable SessionInput input;
     private @Nullable SessionOutput output;
+    private @Nullable SessionReplies replies;
     private volatile boolean closing;
     private boolean ended;
-    /** Whether further requests wait until the client has read its replies: memory is low, or the next request is a pop. */
-    private boolean behind;
     private boolean closeAfterReply;
     private boolean scriptsMayWrite = true;
-    /** Whether requests run again that another node has answered. */
-    private boolean repeats;
-    private @Nullable Consumer<ClientSession> elsewhere;
 
     public ClientSession(
             long id, ClientRegistry registry, RequestRunner runner, LoopBuffers buffers, ClientProfile profile,
@@ -69,7 +63,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         this.answers = runner.answers();
         this.buffers = buffers;
         suspension = new Suspension(this, answers, buffers.writer());
-        summand = registry.newSummand(this);
+        contribution = registry.newContribution(this);
     }
 
     // ---- the connection's life ----
@@ -79,6 +73,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         context = ctx;
         input = new SessionInput(this, runner, buffers, ctx.alloc());
         output = new SessionOutput(ctx, buffers);
+        replies = new SessionReplies(this, output, buffers);
     }
 
     @Override
@@ -100,7 +95,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        if (!lastRequests.goOnAlone()) {
+        if (!lastRequests.drainAfterClose()) {
             end();
         }
     }
@@ -214,7 +209,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (ctx.channel().isWritable()) {
-            ctx.channel().eventLoop().execute(this::goOn);
+            ctx.channel().eventLoop().execute(this::resume);
             if (follower() != null) {
                 follower().writable();
             }
@@ -222,13 +217,13 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     }
 
     /** Runs waiting requests, and sends their replies and the earlier ones. */
-    void goOn() {
+    void resume() {
         if (closing) {
             lastRequests.endIfRun();
             return;
         }
-        if (suspension.departs()) {
-            depart();
+        if (suspension.relocates()) {
+            relocation.advance();
             return;
         }
         try {
@@ -249,40 +244,8 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         flush(false);
     }
 
-    /** @param mayWait whether short replies may leave together with those of other clients ({@link GatheredReplies}) */
     private void flush(boolean mayWait) {
-        summand.countState();
-        ReplyBuffer replies = buffers.replies();
-        if (lastRequests.alone()) {
-            replies.rewind(0);
-        }
-        long size = replies.size();
-        if (size > 0 && (suspension.withholds() || answers.mustWait())) {
-            suspension.withhold(replies);
-            popReplies.withheld();
-            summand.countState();
-            answers.clear();
-            return;
-        }
-        answers.clear();
-        if (size > 0) {
-            if (follower() != null) {
-                repliesToFollower();
-            } else {
-                closeIfSlow(size > FREE_REPLY_BYTES ? size : 0);
-            }
-            if (dropsReplies()) {
-                replies.rewind(0);
-            } else {
-                countSent(size);
-                output().send(replies, mayWait);
-                sent(size);
-            }
-            replies.reuse();
-        }
-        if (popReplies.holdsLog() && !suspension.withholds()) {
-            popReplies.sent();
-        }
+        replies().flush(mayWait);
         if (closeAfterReply && !suspension.withholds()) {
             closeAfterReply = false;
             context().writeAndFlush(context().alloc().buffer(0)).addListener(_ -> disconnect(lastRequests.begun()));
@@ -329,11 +292,6 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         }
     }
 
-    /** Lets withheld replies wait for what they need next: the lease or the log. On the session's event loop. */
-    public void awaitRelease() {
-        suspension.await();
-    }
-
     /**
      * Notes that the client gets something now. The replies to a batch need no note, because the client has just sent the batch. Those that
      * come later do, and so do pushes.
@@ -342,148 +300,9 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         profile().active(registry().nowMs());
     }
 
-    void send(WithheldReplies replies) {
-        active();
-        long bytes = replies.bytes();
-        summand.countState();
-        countSent(bytes);
-        output().send(replies);
-        sent(bytes);
-        popReplies.sent();
-    }
-
-    /** Called after a flush. One turn of an event loop can fill the sockets of many clients, so housekeeping would come too late. */
-    void checkSockets(long sentBytes) {
-        if (buffers.sent(sentBytes)) {
-            registry().evictForSockets();
-        }
-    }
-
-    /** A client that is {@link #behind} may still send requests, because some clients read only after a whole pipeline. */
-    private void sent(long bytes) {
-        checkSockets(bytes);
-        long waiting = summand.countOutput();
-        if (Math.max(bytes, waiting) <= TIGHT_REPLY_BYTES || behind || follower() != null || !registry().isLowOnMemory()) {
-            return;
-        }
-        output().limitSocket();
-        awaitSocket();
-    }
-
-    /** Lets further requests wait until the socket has taken the replies so far. */
-    public void awaitSocket() {
-        if (!behind && outputBytes() > 0) {
-            behind = true;
-            output().whenSent(() -> onLoop(() -> {
-                behind = false;
-                goOn();
-            }));
-        }
-    }
-
-    /** Whether so few replies wait that further requests may run. */
-    boolean takesReplies() {
-        return !behind && context().channel().isWritable();
-    }
-
-    /** Drops the replies and disconnects the replica: it would read them as a part of the replication log. */
-    private void repliesToFollower() {
-        if (buffers.replies().beginsWithError()) {
-            registry().replicaErred(this, buffers.writer().lastError());
-        }
-        registry().replicaExpectsReply(this);
-        closeAfterReply = false;
-        close();
-    }
-
-    /** Closes the connection if the waiting output and {@code added} more bytes exceed the output buffer limit. */
-    void closeIfSlow(long added) {
-        endsIfSlow(added, false);
-    }
-
-    /**
-     * As {@link #closeIfSlow(long)}, for a reply that is being written. Returns whether the client gets no reply any more.
-     *
-     * @param refusable whether the reply ends with an error when the process has no memory for it, so that the client can stay
-     */
-    public boolean endsIfSlow(long added, boolean refusable) {
-        if (!closing && follower() == null && registry().outputTooMuch(this, outputBytes() + added, refusable)) {
-            closeAfterReply = false;
-            close();
-        }
-        return closing;
-    }
-
-    /** Closes the connection if it has exceeded the soft output buffer limit for too long. From any thread. */
-    void closeIfSlow() {
-        context().channel().eventLoop().execute(() -> closeIfSlow(0));
-    }
-
     /** Whether the next request may run: the session is neither suspended nor closing, and the client reads its replies. */
     public boolean mayRun() {
-        return !closing && !suspension.suspended() && (takesReplies() || follower() != null || lastRequests.alone());
-    }
-
-    // ---- a client that continues at another node ----
-
-    /** Sets whether requests run again that another node has answered. They get no reply. */
-    public void repeats(boolean on) {
-        repeats = on;
-    }
-
-    /** See {@link #repeats(boolean)}. */
-    public boolean repeats() {
-        return repeats;
-    }
-
-    /** Sets what lets this client of the standalone server continue at another node. */
-    public void elsewhere(Consumer<ClientSession> mover) {
-        elsewhere = mover;
-    }
-
-    /**
-     * Lets this client of the standalone server continue at the node that serves the server now. Requests that have run here are
-     * answered first, and the others run there. From any thread.
-     */
-    public void leave() {
-        if (context().channel().eventLoop().inEventLoop()) {
-            suspension.depart();
-        }
-        onLoop(this::depart);
-    }
-
-    /** Ends the session when each request that has run is answered. */
-    void depart() {
-        if (closing) {
-            return;
-        }
-        suspension.depart();
-        if (lastRequests.alone() || follower() != null || (elsewhere == null && !lastRequests.begun())) {
-            close();
-        } else if (suspension.ends()) {
-            if (elsewhere == null || lastRequests.begun()) {
-                closeAfterReply();
-                flush();
-            } else {
-                elsewhere.accept(this);
-            }
-        }
-    }
-
-    /** Sends the messages that were published for this subscriber so far. */
-    public void sendMessages() {
-        Subscriptions subscribed = subscriptions();
-        if (subscribed != null) {
-            pushes.flush();
-            subscribed.commandEnded(writer());
-            flush();
-        }
-    }
-
-    /** Appends the requests that have not run to {@code out}. */
-    public void copyWaiting(ByteBuf out) {
-        out.writeBytes(suspension.withdrawn());
-        input().copyTo(out);
+        return !closing && !suspension.suspended() && (replies().takesReplies() || follower() != null || lastRequests.disconnected());
     }
 
     // ---- its end ----
@@ -492,6 +311,12 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     public void close() {
         closing = true;
         disconnect(lastRequests.begun());
+    }
+
+    /** As {@link #close}, and also drops the replies that {@link #closeAfterReply} would have sent. */
+    void abort() {
+        closeAfterReply = false;
+        close();
     }
 
     /**
@@ -523,29 +348,8 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         closeAfterReply = true;
     }
 
-    /** Answers the request that is still arriving with an error, and ends the session. All earlier requests are answered. */
-    void refuseUnfinished(String error) {
-        endWith('-' + error + "\r\n");
-    }
-
-    /**
-     * Ends the connection if the session fulfils a condition, which is checked on its event loop. Each request that has run is answered
-     * first, and no other one runs. So the client may send its unanswered requests to another server. From any thread.
-     */
-    public void dismissIf(Predicate<ClientSession> condition) {
-        onLoop(() -> {
-            // a client that has closed its side ends by itself, after its last replies
-            if (!closing && !lastRequests.begun() && condition.test(this)) {
-                elsewhere = _ -> {
-                    sendMessages();
-                    endWith("");
-                };
-                depart();
-            }
-        });
-    }
-
-    private void endWith(String lastReply) {
+    /** Ends the session, and closes the connection after a last reply, which may be empty. */
+    void endWith(String lastReply) {
         ChannelPipeline pipeline = context().pipeline();
         detach();
         pipeline.addLast(new LingeringClose(lastReply));
@@ -619,8 +423,20 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return pushes;
     }
 
-    ClientSums.Summand summand() {
-        return summand;
+    public Relocation relocation() {
+        return relocation;
+    }
+
+    LastRequests lastRequests() {
+        return lastRequests;
+    }
+
+    public SessionReplies replies() {
+        return Objects.requireNonNull(replies);
+    }
+
+    ClientSums.Contribution contribution() {
+        return contribution;
     }
 
     void countSent(long bytes) {

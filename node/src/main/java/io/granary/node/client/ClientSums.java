@@ -100,7 +100,7 @@ public final class ClientSums {
             long waiting = session.outputBytes();
             output.note(waiting);
             if (waiting > ClientSession.FREE_REPLY_BYTES) {
-                session.onLoop(session.summand()::countOutput);
+                session.onLoop(session.contribution()::countOutput);
             }
         }
     }
@@ -126,7 +126,7 @@ public final class ClientSums {
     }
 
     /** What one client adds to the sums. Only its event loop writes the figures, but any thread may {@link #end} it. */
-    final class Summand {
+    final class Contribution {
 
         private final ClientSession session;
         private boolean counted;
@@ -136,7 +136,7 @@ public final class ClientSums {
         private long replyBytes;
         private boolean awaitsSocket;
 
-        Summand(ClientSession session) {
+        Contribution(ClientSession session) {
             this.session = session;
         }
 

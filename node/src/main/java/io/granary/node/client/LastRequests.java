@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The requests that a client has sent before it closed its side of the connection, or the whole connection. They still run, and the session
- * ends behind them. Only the event loop of the connection uses this class.
+ * ends after them. Only the event loop of the connection uses this class.
  */
 final class LastRequests {
 
@@ -27,7 +27,7 @@ final class LastRequests {
          */
         HALF_CLOSED,
         /** The connection is gone. The requests run without replies. */
-        ALONE,
+        DISCONNECTED,
         /** All requests have run without the client, and the session has ended. */
         OVER
     }
@@ -59,8 +59,8 @@ final class LastRequests {
     }
 
     /** Whether requests run although the connection is gone. */
-    boolean alone() {
-        return stage == Stage.ALONE;
+    boolean disconnected() {
+        return stage == Stage.DISCONNECTED;
     }
 
     /** Whether requests would run even without the client: they wait only for other clients, or for the replies to earlier ones. */
@@ -88,9 +88,9 @@ final class LastRequests {
         }
         stage = Stage.HALF_CLOSED;
         if (blocked) {
-            session.depart();
+            session.relocation().advance();
         } else {
-            session.goOn();
+            session.resume();
         }
         if (session.channel().isOpen()) {
             closeLater();
@@ -111,11 +111,11 @@ final class LastRequests {
     }
 
     /** The connection is gone. Returns false if no request runs without it, so that the session ends now. */
-    boolean goOnAlone() {
+    boolean drainAfterClose() {
         if (!needNoClient() || session.closing() || session.channel().eventLoop().isShuttingDown()) {
             return false;
         }
-        stage = Stage.ALONE;
+        stage = Stage.DISCONNECTED;
         session.suspension().gone();
         session.suspension().letOthersRun();
         return true;
@@ -124,7 +124,7 @@ final class LastRequests {
     /** Closes the connection of a client that has closed its side, if all its requests have run. */
     void closeIfRun() {
         if (stage == Stage.HALF_CLOSED && !session.closing() && !session.suspension().suspended()
-                && (session.input().isEmpty() || session.takesReplies())) {
+                && (session.input().isEmpty() || session.replies().takesReplies())) {
             session.closeAfterReply();
             session.flush();
         }
@@ -132,7 +132,7 @@ final class LastRequests {
 
     /** Ends the session of a client that is gone, if all its requests have run. */
     void endIfRun() {
-        if (stage == Stage.ALONE && !session.suspension().givesWay()) {
+        if (stage == Stage.DISCONNECTED && !session.suspension().givesWay()) {
             stage = Stage.OVER;
             session.end();
         }

@@ -64,8 +64,8 @@ public final class Pushes {
         session.active();
         ByteBuf copy = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
         context.writeAndFlush(copy, context.voidPromise());
-        session.checkSockets(bytes.length);
-        session.summand().countOutput();
+        session.replies().checkSockets(bytes.length);
+        session.contribution().countOutput();
     }
 
     /**
@@ -110,11 +110,11 @@ public final class Pushes {
         unflushed = false;
         if (!session.closing()) {
             session.active();
-            session.summand().countState();
+            session.contribution().countState();
             session.context().flush();
-            session.summand().countOutput();
-            session.closeIfSlow(0);
-            session.checkSockets(unflushedBytes);
+            session.contribution().countOutput();
+            session.replies().closeIfOverLimit(0, false);
+            session.replies().checkSockets(unflushedBytes);
             unflushedBytes = 0;
         }
     }

@@ -97,7 +97,7 @@ public final class ReplyQueue {
             queue.remove();
             if (!released) {
                 // The lease has expired meanwhile, or a further reply needs more.
-                first.session().awaitRelease();
+                first.session().suspension().await();
             }
         }
     }

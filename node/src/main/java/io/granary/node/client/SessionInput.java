@@ -186,7 +186,7 @@ final class SessionInput {
     /** A client that is still sending a request gets the reason. */
     private void evict() {
         if (!waiting.isEmpty() && session.mayRun()) {
-            session.refuseUnfinished(Errors.BEYOND_LIMIT.text());
+            session.endWith('-' + Errors.BEYOND_LIMIT.text() + "\r\n");
         } else {
             session.close();
         }
@@ -196,7 +196,7 @@ final class SessionInput {
     /** By how many bytes the buffers of the client have grown since the last call. */
     long growthOfBuffers() {
         long before = countedBytes;
-        countedBytes = session.summand().bytes();
+        countedBytes = session.contribution().bytes();
         return countedBytes - before;
     }
 

@@ -24,7 +24,7 @@ public final class Suspension {
     public static final int NO_WRITE = -1;
 
     /** After this time a client that waits for a lock checks whether it has missed the release of the lock. */
-    private static final int SECOND_LOOK_MS = 1;
+    private static final int RECHECK_MS = 1;
 
     private final ClientSession session;
     private final ReplyBatch answers;
@@ -36,8 +36,6 @@ public final class Suspension {
     private @Nullable Progress progress;
     /** The claim that has just ended, while the client's request tries again. */
     private @Nullable MemoryClaim endedClaim;
-    /** The request of a blocked client that continues at another node; empty if the client was not blocked. */
-    private byte[] withdrawn = {};
 
     private enum Reason {
         /** The next request could not run yet: clients are paused, or its key is loaded. {@link #wake} tries it again. */
@@ -53,7 +51,7 @@ public final class Suspension {
         /** Replies are withheld, and the later ones have to wait behind them. */
         WITHHELD,
         /** The client continues at another node. This reason never ends. */
-        DEPARTURE
+        RELOCATION
     }
 
     Suspension(ClientSession session, ReplyBatch answers, ReplyWriter writer) {
@@ -131,7 +129,7 @@ public final class Suspension {
     public void await(StripeLock lock) {
         reasons.add(Reason.LOCK);
         lock.whenFree(this::wake);
-        session.channel().eventLoop().schedule(lock::runTasks, SECOND_LOOK_MS, TimeUnit.MILLISECONDS);
+        session.channel().eventLoop().schedule(lock::runTasks, RECHECK_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Notes how far the client's next request has come. */
@@ -205,7 +203,7 @@ public final class Suspension {
 
     /** A request that runs in steps keeps its last claim until it ends, so that it cannot claim the same memory again and again. */
     private void resume() {
-        session.goOn();
+        session.resume();
         if (progress == null) {
             endedClaim = null;
         }
@@ -270,26 +268,26 @@ public final class Suspension {
         session.commandEnded(null, writer);
         client.answered(writer.errors() > errors ? writer.lastError() : null);
         session.flush();
-        session.goOn();
+        session.resume();
     }
 
     // ---- clients that continue at another node ----
 
     /** Lets the client's further requests wait for the node at which it continues. */
-    void depart() {
-        reasons.add(Reason.DEPARTURE);
+    void relocate() {
+        reasons.add(Reason.RELOCATION);
     }
 
     /** Whether the client continues at another node as soon as it is answered. */
-    boolean departs() {
-        return reasons.contains(Reason.DEPARTURE);
+    boolean relocates() {
+        return reasons.contains(Reason.RELOCATION);
     }
 
     /**
-     * Whether the client can continue at another node now, because every request that has run here is answered. Otherwise the session
-     * goes on later. The request of a client that is blocked on keys is taken back.
+     * Withdraws the request of a client that is blocked on keys. Returns whether the client can move now, because every other request that
+     * has run here is answered.
      */
-    boolean ends() {
+    boolean withdraw() {
         BlockedClient waiting = blocked;
         if (waiting == null) {
             return withheld == null;
@@ -301,22 +299,12 @@ public final class Suspension {
         waiting.stopTimer();
         blocked = null;
         reasons.remove(Reason.BLOCKED);
-        withdrawn = request;
+        session.relocation().withdraw(request);
         if (waiting.silent() && session.replyMode() == ReplyMode.ON) {
             session.replyMode(ReplyMode.SKIP_NEXT);
         }
         session.continueRequest(TimeUnit.NANOSECONDS.toMillis(session.registry().clock().nanos() - waiting.begunNanos()));
         return withheld == null;
-    }
-
-    /** Takes a request back that could not run here, so that the next node runs it. */
-    public void takeBack(byte[] request) {
-        withdrawn = request;
-    }
-
-    /** The request that the client was blocked in, which the next node runs again. Empty if there is none. */
-    public byte[] withdrawn() {
-        return withdrawn;
     }
 
     /** The client's command that is answered later, or null. From any thread. */
@@ -385,7 +373,7 @@ public final class Suspension {
                     await();
                 }
             } else if (!session.closing() && blocked == null) {
-                session.goOn();
+                session.resume();
             }
         });
     }
@@ -410,12 +398,12 @@ public final class Suspension {
             refuse(settled, error);
             session.flush();
         } else {
-            session.send(settled);
+            session.replies().send(settled);
         }
         if (session.closing()) {
             session.flush();
         } else {
-            session.goOn();
+            session.resume();
         }
         return true;
     }

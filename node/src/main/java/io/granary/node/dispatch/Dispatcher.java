@@ -246,11 +246,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     public boolean repeat(ClientSession session, MemorySegment in, int length) {
         execution.begin(session);
         long mark = replies.mark();
-        session.repeats(true);
+        session.relocation().replaying(true);
         try {
             return repeated.run(session, in, length);
         } finally {
-            session.repeats(false);
+            session.relocation().replaying(false);
             replies.rewind(mark);
         }
     }
@@ -399,7 +399,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             if (pop != answers.isImmediate()) {
                 flush(session, next);
                 if (pop) {
-                    session.awaitSocket();
+                    session.replies().awaitSocket();
                 }
             }
             if (!mayGoOn(session)) {

@@ -555,7 +555,7 @@ final class Execution {
             elsewhere = clustered && !hereUnderLock(caller, outer);
         }
         if (elsewhere && caller.standalone()) {
-            client(caller).suspension().takeBack(RequestEncoder.encode(words(outer.request())));
+            client(caller).relocation().withdraw(RequestEncoder.encode(words(outer.request())));
         }
         return elsewhere;
     }

@@ -36,7 +36,7 @@ final class Refusals {
     boolean elsewhere(Caller caller, String text) {
         forgetPreparation(caller);
         if (caller.standalone() && caller instanceof ClientSession session) {
-            session.leave();
+            session.relocation().begin();
             return false;
         }
         error(text);
@@ -58,7 +58,7 @@ final class Refusals {
         boolean staysHere = wantsReplica && services.condition().replica();
         if (caller.standalone() && caller instanceof ClientSession session
                 && (redirected || (!staysHere && Restriction.movesClient(reason)))) {
-            session.leave();
+            session.relocation().begin();
             return false;
         }
         String text = reason.text();

@@ -240,7 +240,7 @@ public final class UnitMemory extends AllocationGate {
     private boolean mayStartOver() {
         // a suspended script has given up its request, and a woken client's command runs on another event loop
         return applies() && !unrepeatable && !call.isOfWokenClient() && call.caller() instanceof ClientSession client
-                && client.suspension().blocked() == null && !client.repeats() && budget.claims().arePossible();
+                && client.suspension().blocked() == null && !client.relocation().replaying() && budget.claims().arePossible();
     }
 
     /** Whether a transaction may start over, and therefore has to watch its keys until it ends. */
@@ -306,7 +306,7 @@ public final class UnitMemory extends AllocationGate {
         NodeCall running = running();
         lackedBytes = 0;
         long bytes = forecast().ofRead(command, running.request(), running.database(), slot);
-        if (lackedBytes == 0 && !(ofScript == null && call.session().endsIfSlow(bytes, true))) {
+        if (lackedBytes == 0 && !(ofScript == null && call.session().replies().closeIfOverLimit(bytes, true))) {
             noteLack(call.reply().buffer().size() + (ofScript == null ? bytes : bytes * COPIES_IN_SCRIPT) + REPLY_STEP_BYTES);
         }
     }
@@ -516,7 +516,7 @@ public final class UnitMemory extends AllocationGate {
             throw new ReplyTooLongException(NO_REPLY);
         }
         // the client does not get the replies that its script reads
-        if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes, !spilled)) {
+        if (ofScript == null && call.caller() instanceof ClientSession client && client.replies().closeIfOverLimit(bytes, !spilled)) {
             if (!changedData) {
                 noteRefusal();
             }

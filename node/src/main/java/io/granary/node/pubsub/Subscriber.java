@@ -170,7 +170,7 @@ final class Subscriber implements Subscriptions {
      * answer.
      */
     void answer(ReplyWriter reply, TopicKind kind, String word, @Nullable Name name) {
-        if (session.repeats()) {
+        if (session.relocation().replaying()) {
             return;
         }
         if (session.replyMode() != ReplyMode.ON) {

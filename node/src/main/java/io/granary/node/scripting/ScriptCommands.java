@@ -228,7 +228,7 @@ public final class ScriptCommands {
     private void load(NodeCall call) {
         byte[] text = text(call.request(), 2);
         String name = RedisTable.sha1(text);
-        if (call.session().repeats()) {
+        if (call.session().relocation().replaying()) {
             cache.keep(name, text);
         } else if (!cache.isLoaded(name)) {
             Script script = cache.find(name);

@@ -125,7 +125,7 @@ final class DepartureOrder {
     private void letGo() {
         List<ClientSession> next = List.copyOf(waiting);
         waiting.clear();
-        next.forEach(ClientSession::leave);
+        next.forEach(each -> each.relocation().begin());
     }
 
     private void lookLater(Channel channel) {

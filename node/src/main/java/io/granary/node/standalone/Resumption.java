@@ -56,7 +56,7 @@ final class Resumption extends ChannelInboundHandlerAdapter {
         if (dispatcher.repeat(session, segment, answered)) {
             all.skipBytes(answered);
             complete.run();
-            session.sendMessages();
+            session.relocation().sendMessages();
             LoopBuffers.passOn(context, all);
         } else {
             session.close();
@@ -65,7 +65,7 @@ final class Resumption extends ChannelInboundHandlerAdapter {
         if (context.channel().isActive()) {
             context.pipeline().remove(this);
             if (leaves) {
-                session.leave();
+                session.relocation().begin();
             }
         }
     }

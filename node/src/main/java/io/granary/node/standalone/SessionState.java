@@ -64,9 +64,9 @@ final class SessionState {
         fields.put("brings", String.join(",", brought));
         fields.put("subscribed", flag(session.subscribed()));
         fields.put("answered", Integer.toString(requests.readableBytes()));
-        fields.put("blocked", Integer.toString(session.suspension().withdrawn().length));
+        fields.put("blocked", Integer.toString(session.relocation().withdrawnBytes()));
         fields.put("waited", Long.toString(session.waitedMs()));
-        session.copyWaiting(requests);
+        session.relocation().copyRequests(requests);
         fields.put("id", Long.toString(session.id()));
         fields.put("db", Integer.toString(session.database() - StandaloneDatabases.firstOfServer(session.standaloneServer())));
         fields.put("user", session.user().name());

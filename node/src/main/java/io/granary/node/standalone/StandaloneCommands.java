@@ -148,7 +148,7 @@ public final class StandaloneCommands {
         }
         if (!servers.isHere(server)) {
             // the slot has left while the connection became a session, so the session does not know it yet
-            session.leave();
+            session.relocation().begin();
         }
     }
 

@@ -199,7 +199,7 @@ public final class StandaloneEntrance implements StandaloneClients {
         }
         if (!isServedHere()) {
             // the slot has left meanwhile, before this session existed, so the session does not know it yet
-            session.leave();
+            session.relocation().begin();
         }
     }
 

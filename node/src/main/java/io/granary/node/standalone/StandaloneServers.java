@@ -103,14 +103,14 @@ public final class StandaloneServers {
     public void look() {
         for (int server = 0; server < StandaloneDatabases.SERVERS; server++) {
             if (!isReplicatedHere(server)) {
-                clients(server, true).forEach(ClientSession::leave);
+                clients(server, true).forEach(each -> each.relocation().begin());
             }
             List<ClientSession> clients = isHere(server) ? List.of() : clients(server, false);
             if (!clients.isEmpty()) {
                 int left = server;
                 // All clients of a server have one event loop. None of them may run a request when the first has left: PUBLISH would miss
                 // it.
-                clients.getFirst().channel().eventLoop().execute(() -> clients(left, false).forEach(ClientSession::leave));
+                clients.getFirst().channel().eventLoop().execute(() -> clients(left, false).forEach(each -> each.relocation().begin()));
             }
         }
     }

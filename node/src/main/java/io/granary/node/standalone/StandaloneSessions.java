@@ -208,7 +208,7 @@ public final class StandaloneSessions {
         if (arrivals.lacksScripts(session) || !order.mayGo(session)) {
             return;
         }
-        session.sendMessages();
+        session.relocation().sendMessages();
         ByteBuf requests = channel.alloc().directBuffer();
         String digest = order.sentScripts();
         if (digest == null && scripts.write(requests, SCRIPT_BYTES_MAX)) {
@@ -258,7 +258,7 @@ public final class StandaloneSessions {
         ClientSession session = loops.session(channel, idOf(begun), registry, client);
         session.useStandaloneServer(server);
         order.begin();
-        session.elsewhere(each -> move(each, elsewhere));
+        session.relocation().mover(each -> move(each, elsewhere));
         if (begun != null && begun.answeredBytes() > 0) {
             channel.pipeline().addLast(
                     new Resumption(session, begun, loops.dispatcher(channel.eventLoop()), () -> complete(session, begun)));

@@ -233,7 +233,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     void redirect(ClusterView view) {
         Route route = route(view);
         if (!(route instanceof Route.Here) && session.standalone()) {
-            session.leave();
+            session.relocation().begin();
         } else if (!(route instanceof Route.Here)) {
             String error = route.error(services.endpoints().of(session.profile().host(), session.profile().secured()));
             client.answer(reply -> reply.error(error));
@@ -348,7 +348,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     /** Answers with an error and ends the connection. A client of the standalone server continues at another node. From any thread. */
     void disconnect(String error) {
         if (session.standalone()) {
-            session.leave();
+            session.relocation().begin();
             return;
         }
         client.answer(reply -> {
@@ -374,7 +374,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     public byte @Nullable [] withdraw() {
         StripeLock lock = services.keyspace().lock(slot);
         if (!lock.lockUnlessBusy()) {
-            session.channel().eventLoop().schedule(session::leave, 1, TimeUnit.MILLISECONDS);
+            session.channel().eventLoop().schedule(session.relocation()::begin, 1, TimeUnit.MILLISECONDS);
             return null;
         }
         try {

@@ -81,7 +81,7 @@ class ClientSessionTest {
                     atOnce.add(ran.getAndSet(0));
                 }
             });
-            client.session().repeats(true);
+            client.session().relocation().replaying(true);
             client.send(request("SLOW", "k").repeat(3));
             assertThat(atOnce).containsExactly(3);
         }

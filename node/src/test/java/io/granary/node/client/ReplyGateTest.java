@@ -133,12 +133,12 @@ class ReplyGateTest {
     void aClientThatIsGoneDoesNotContinueAtAnotherNode() {
         inFile(0);
         List<ClientSession> moved = new ArrayList<>();
-        first.session().elsewhere(moved::add);
+        first.session().relocation().mover(moved::add);
         first.send("SET a 1\r\n");
         first.send("SET b 2\r\n");
         EventLoop own = first.channel().eventLoop();
         // after the session has learned of the end, and before its requests go on
-        first.channel().closeFuture().addListener(_ -> own.execute(() -> own.execute(first.session()::leave)));
+        first.channel().closeFuture().addListener(_ -> own.execute(() -> own.execute(first.session().relocation()::begin)));
         first.channel().close();
         loop.run();
         assertThat(moved).isEmpty();

@@ -29,7 +29,7 @@ final class OldSiteClients {
     void changed() {
         Site site = following.site();
         if (hadEpoch && site != null && !site.isActive()) {
-            registry.all().forEach(session -> session.dismissIf(OldSiteClients::isApplication));
+            registry.all().forEach(session -> session.relocation().dismissIf(OldSiteClients::isApplication));
         }
         hadEpoch = site != null && site.isActive();
     }

@@ -1,0 +1,132 @@
+package io.granary.node.client;
+
+import io.granary.resp.ReplyBuffer;
+
+/**
+ * Passes the replies of one client from the event loop's reply buffer to its {@link SessionOutput}. It withholds unconfirmed replies,
+ * enforces the output buffer limit, and applies backpressure. Only the event loop of the connection uses this class.
+ */
+public final class SessionReplies {
+
+    private final ClientSession session;
+    private final SessionOutput output;
+    private final LoopBuffers buffers;
+    /** Whether further requests wait until the socket has taken the replies: memory is low, or the next request is a pop. */
+    private boolean draining;
+
+    SessionReplies(ClientSession session, SessionOutput output, LoopBuffers buffers) {
+        this.session = session;
+        this.output = output;
+        this.buffers = buffers;
+    }
+
+    /**
+     * Sends or withholds the content of the event loop's reply buffer.
+     *
+     * @param mayWait whether short replies may be sent together with those of other clients ({@link GatheredReplies})
+     */
+    void flush(boolean mayWait) {
+        Suspension suspension = session.suspension();
+        PopReplies pops = session.popReplies();
+        ReplyBuffer replies = buffers.replies();
+        session.contribution().countState();
+        if (session.lastRequests().disconnected()) {
+            replies.rewind(0);
+        }
+        long size = replies.size();
+        if (size > 0 && (suspension.withholds() || session.answers().mustWait())) {
+            suspension.withhold(replies);
+            pops.withheld();
+            session.contribution().countState();
+            session.answers().clear();
+            return;
+        }
+        session.answers().clear();
+        if (size > 0) {
+            if (session.follower() != null) {
+                disconnectReplica();
+            } else {
+                closeIfOverLimit(size > ClientSession.FREE_REPLY_BYTES ? size : 0, false);
+            }
+            if (session.dropsReplies()) {
+                replies.rewind(0);
+            } else {
+                session.countSent(size);
+                output.send(replies, mayWait);
+                sent(size);
+            }
+            replies.reuse();
+        }
+        if (pops.holdsLog() && !suspension.withholds()) {
+            pops.sent();
+        }
+    }
+
+    /** A replica would read replies as a part of the replication log. */
+    private void disconnectReplica() {
+        if (buffers.replies().beginsWithError()) {
+            session.registry().replicaErred(session, buffers.writer().lastError());
+        }
+        session.registry().replicaExpectsReply(session);
+        session.abort();
+    }
+
+    /** Sends replies that were withheld. The event loop's reply buffer must be empty. */
+    void send(WithheldReplies replies) {
+        long bytes = replies.bytes();
+        session.active();
+        session.contribution().countState();
+        session.countSent(bytes);
+        output.send(replies);
+        sent(bytes);
+        session.popReplies().sent();
+    }
+
+    /** A client that is {@link #draining} may still send requests, because some clients read only after a whole pipeline. */
+    private void sent(long bytes) {
+        checkSockets(bytes);
+        long waiting = session.contribution().countOutput();
+        if (Math.max(bytes, waiting) > ClientSession.TIGHT_REPLY_BYTES && !draining && session.follower() == null
+                && session.registry().isLowOnMemory()) {
+            output.limitSocket();
+            awaitSocket();
+        }
+    }
+
+    /** Called after a flush. One turn of an event loop can fill the sockets of many clients, so housekeeping would come too late. */
+    void checkSockets(long sentBytes) {
+        if (buffers.sent(sentBytes)) {
+            session.registry().evictForSockets();
+        }
+    }
+
+    /** Lets further requests wait until the socket has taken the replies so far. */
+    public void awaitSocket() {
+        if (!draining && output.waitingBytes() > 0) {
+            draining = true;
+            output.whenSent(() -> session.onLoop(() -> {
+                draining = false;
+                session.resume();
+            }));
+        }
+    }
+
+    /** Whether so few replies wait that further requests may run. */
+    boolean takesReplies() {
+        return !draining && session.channel().isWritable();
+    }
+
+    /**
+     * Closes the connection if the waiting output and {@code added} more bytes exceed the output buffer limit. Returns whether the client
+     * gets no more replies.
+     *
+     * @param refusable whether the reply ends with an error when the process has no memory for it, so that the client can stay
+     */
+    public boolean closeIfOverLimit(long added, boolean refusable) {
+        if (!session.closing() && session.follower() == null
+                && session.registry().outputTooMuch(session, output.waitingBytes() + added, refusable)) {
+            session.abort();
+        }
+        return session.closing();
+    }
+}
