@@ -10,7 +10,7 @@ public interface BlockedCommand {
     /** The error for a client that CLIENT UNBLOCK has released. */
     String UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-    /** A command without a timeout. Its work goes on if CLIENT UNBLOCK releases the client. */
+    /** A command without a timeout. Its work continues if CLIENT UNBLOCK releases the client. */
     BlockedCommand WITHOUT_TIMEOUT = reply -> reply.error(UNBLOCKED);
 
     /** Writes the reply for a timeout, or for CLIENT UNBLOCK. Called on the client's event loop. */

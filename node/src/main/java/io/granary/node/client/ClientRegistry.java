@@ -233,7 +233,7 @@ public final class ClientRegistry {
         return sorted(found);
     }
 
-    /** The figures of all clients together. They include what the client that asks has done earlier in its pipeline. */
+    /** The totals of all clients together. They include what the client that asks has done earlier in its pipeline. */
     public ClientSums sums() {
         ClientSession asking = running();
         if (asking != null && asking.channel().eventLoop().inEventLoop()) {

@@ -140,7 +140,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         }
         registry().remove(this);
         suspension.gone();
-        suspension.breakOff();
+        suspension.discardProgress();
         popReplies.release();
         if (follower() != null) {
             follower().gone();
@@ -219,7 +219,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     /** Runs waiting requests, and sends their replies and the earlier ones. */
     void resume() {
         if (closing) {
-            lastRequests.endIfRun();
+            lastRequests.endIfDrained();
             return;
         }
         if (suspension.relocates()) {
@@ -230,11 +230,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
             input().resume();
             flush();
             input().checkBacklog();
-            lastRequests.closeIfRun();
+            lastRequests.closeIfDrained();
         } catch (RuntimeException | Error fault) {
             fail(fault);
         }
-        lastRequests.endIfRun();
+        lastRequests.endIfDrained();
     }
 
     // ---- bytes out ----

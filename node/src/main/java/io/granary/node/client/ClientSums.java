@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The figures of all clients together. Each event loop adds what changes at its clients, so a reader visits no client except the
+ * The totals of all clients together. Each event loop adds what changes at its clients, so a reader visits no client except the
  * replicas. A request that leaves its client as it was writes nothing here.
  */
 public final class ClientSums {
@@ -125,7 +125,7 @@ public final class ClientSums {
         }
     }
 
-    /** What one client adds to the sums. Only its event loop writes the figures, but any thread may {@link #end} it. */
+    /** What one client adds to the sums. Only its event loop writes the values, but any thread may {@link #end} it. */
     final class Contribution {
 
         private final ClientSession session;

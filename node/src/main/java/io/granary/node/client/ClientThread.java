@@ -7,8 +7,8 @@ import java.util.Queue;
 /** The thread of an event loop that serves clients. It must not wait for one of them. */
 public final class ClientThread extends FastThreadLocalThread {
 
-    /** How many turns of the event loop began calmly. Used only on this thread. */
-    private long calmTurns;
+    /** How many turns of the event loop began idle. Used only on this thread. */
+    private long idleTurns;
     private final Queue<Runnable> beforeSleep = new ArrayDeque<>();
 
     public ClientThread(ThreadGroup group, Runnable task, String name, long stackBytes) {
@@ -23,7 +23,7 @@ public final class ClientThread extends FastThreadLocalThread {
     /** The event loop of the current thread has nothing to do and goes to sleep. */
     public static void sleeps() {
         if (Thread.currentThread() instanceof ClientThread thread) {
-            thread.calmTurns++;
+            thread.idleTurns++;
             while (!thread.beforeSleep.isEmpty()) {
                 thread.beforeSleep.remove().run();
             }
@@ -33,7 +33,7 @@ public final class ClientThread extends FastThreadLocalThread {
     /** The event loop of the current thread has found a single connection with something to read. */
     public static void servesOne() {
         if (Thread.currentThread() instanceof ClientThread thread) {
-            thread.calmTurns++;
+            thread.idleTurns++;
         }
     }
 
@@ -48,10 +48,10 @@ public final class ClientThread extends FastThreadLocalThread {
     }
 
     /**
-     * How many turns of the current thread's event loop began calmly: after a sleep, or with a single connection to serve. 0 on any
+     * How many turns of the current thread's event loop began idle: after a sleep, or with a single connection to serve. 0 on any
      * other thread.
      */
-    public static long calmTurns() {
-        return Thread.currentThread() instanceof ClientThread thread ? thread.calmTurns : 0;
+    public static long idleTurns() {
+        return Thread.currentThread() instanceof ClientThread thread ? thread.idleTurns : 0;
     }
 }

@@ -20,7 +20,7 @@ public interface KeyTracking {
     /** Requests of the client are about to run. Invalidations by other clients from before are sent in front of the replies. */
     void requestsCame();
 
-    /** A command of the client is about to run. Earlier changes are reported first, for example evictions that made room for it. */
+    /** A command of the client is about to run. Earlier changes are reported first, for example evictions that freed memory for it. */
     void commandBegins(ReplyWriter reply);
 
     /** Whether the client caches the keys that its current command reads. */

@@ -66,7 +66,7 @@ final class LastRequests {
     /** Whether requests would run even without the client: they wait only for other clients, or for the replies to earlier ones. */
     boolean needNoClient() {
         Suspension suspension = session.suspension();
-        return suspension.givesWay() || (suspension.withholds() && suspension.blocked() == null && !session.input().isEmpty());
+        return suspension.isYielding() || (suspension.withholds() && suspension.blocked() == null && !session.input().isEmpty());
     }
 
     /** Whether the client has sent no request that waits, and has taken all replies. */
@@ -122,7 +122,7 @@ final class LastRequests {
     }
 
     /** Closes the connection of a client that has closed its side, if all its requests have run. */
-    void closeIfRun() {
+    void closeIfDrained() {
         if (stage == Stage.HALF_CLOSED && !session.closing() && !session.suspension().suspended()
                 && (session.input().isEmpty() || session.replies().takesReplies())) {
             session.closeAfterReply();
@@ -131,8 +131,8 @@ final class LastRequests {
     }
 
     /** Ends the session of a client that is gone, if all its requests have run. */
-    void endIfRun() {
-        if (stage == Stage.DISCONNECTED && !session.suspension().givesWay()) {
+    void endIfDrained() {
+        if (stage == Stage.DISCONNECTED && !session.suspension().isYielding()) {
             stage = Stage.OVER;
             session.end();
         }

@@ -47,7 +47,7 @@ public final class ReplyBatch {
     }
 
     /** Begins a batch for one command, while the client's other replies are in another buffer of the same event loop. */
-    public void beginBehind(ReplyBatch other) {
+    public void beginAfter(ReplyBatch other) {
         begin(other.term);
     }
 

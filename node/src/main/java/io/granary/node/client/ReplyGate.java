@@ -23,7 +23,7 @@ public final class ReplyGate {
      * that nothing is required.
      */
     private volatile long inFile = Long.MAX_VALUE;
-    /** The log behind this offset does not belong into the file. */
+    /** The log after this offset does not belong in the file. */
     private volatile long endOfFile = Long.MAX_VALUE;
     private volatile long atReplicas = Long.MAX_VALUE;
     /** Whether replies that only show changes wait for the file, too. */
@@ -53,7 +53,7 @@ public final class ReplyGate {
         record Refuse(String error) implements Verdict {}
     }
 
-    // ---- what event loops ask ----
+    // ---- for event loops ----
 
     /** Creates the queue for the waiting replies of one event loop. */
     ReplyQueue queue() {
@@ -215,19 +215,19 @@ public final class ReplyGate {
         return sum;
     }
 
-    // ---- what makes the log safe tells ----
+    // ---- reports of the file and the replicas ----
 
     /**
      * Sets the listener of the append-only file. It is called on an event loop when replies wait there, once for all commands
      * that the event loop has run in one go.
      */
-    public void onWaiting(Runnable told) {
-        onWaiting = told;
+    public void onWaiting(Runnable listener) {
+        onWaiting = listener;
     }
 
     /** As {@link #onWaiting}, for replies that wait for replicas. */
-    public void onWaitingForReplicas(Runnable told) {
-        onWaitingForReplicas = told;
+    public void onWaitingForReplicas(Runnable listener) {
+        onWaitingForReplicas = listener;
     }
 
     /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplyQueue {
 
     private final ReplyGate gate;
-    /** By the event loop alone. */
+    /** Only the event loop uses the queues. */
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final ArrayDeque<Waiting> readers = new ArrayDeque<>();
     private final ArrayDeque<Waiting> outlasting = new ArrayDeque<>();
@@ -22,7 +22,7 @@ public final class ReplyQueue {
     private final Runnable ask = this::ask;
     private volatile @Nullable EventLoop loop;
     private volatile boolean any;
-    /** Written by the event loop alone. */
+    /** Only the event loop writes it. */
     private volatile long waits;
     private final AtomicBoolean woken = new AtomicBoolean();
     /**

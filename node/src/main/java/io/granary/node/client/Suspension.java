@@ -48,7 +48,7 @@ public final class Suspension {
         MEMORY,
         /** A command is answered later. */
         BLOCKED,
-        /** Replies are withheld, and the later ones have to wait behind them. */
+        /** Replies are withheld, and the later ones have to wait for them. */
         WITHHELD,
         /** The client continues at another node. This reason never ends. */
         RELOCATION
@@ -70,7 +70,7 @@ public final class Suspension {
     }
 
     /** Whether requests wait only until the event loop has served its other clients, for the throttle of writes, or for memory. */
-    boolean givesWay() {
+    boolean isYielding() {
         return reasons.contains(Reason.TURN) || awaitsMemory();
     }
 
@@ -99,7 +99,7 @@ public final class Suspension {
     }
 
     /** As {@link #suspend}, for a moment after which the requests run even if the client has gone. */
-    public void giveWay() {
+    public void yieldTurn() {
         reasons.add(Reason.TURN);
     }
 
@@ -138,7 +138,7 @@ public final class Suspension {
     }
 
     /** The client's request does not continue. */
-    public void breakOff() {
+    public void discardProgress() {
         if (progress != null) {
             progress.close();
             progress = null;
@@ -329,7 +329,7 @@ public final class Suspension {
 
     // ---- replies that wait for the log ----
 
-    /** Whether replies are withheld. Later replies have to wait behind them. */
+    /** Whether replies are withheld. Later replies have to wait for them. */
     boolean withholds() {
         return withheld != null;
     }

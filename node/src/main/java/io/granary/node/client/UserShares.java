@@ -24,10 +24,10 @@ public final class UserShares {
     }
 
     /** Sets what happens after a change of the limits. */
-    void onChange(Runnable told) {
+    void onChange(Runnable listener) {
         setting.onChange(() -> {
             refresh();
-            told.run();
+            listener.run();
         });
     }
 

@@ -128,7 +128,7 @@ public final class TransactionCommands {
         try {
             if (transaction.spoiled() || transaction.watchedKeyExpired(call.nowMs())) {
                 call.reply().nullArray();
-            } else if (call.nested().runElsewhere()) {
+            } else if (call.nested().redirectIfMoved()) {
                 // a client of the standalone server takes its transaction to another node
                 runsLater = caller.standalone();
             } else if (ExecConditions.hold(call)) {

@@ -88,7 +88,7 @@ public final class Restrictions {
             return false;
         }
         if (reason.action(session.standalone()) == Action.YIELD) {
-            session.suspension().giveWay();
+            session.suspension().yieldTurn();
         } else {
             session.suspension().suspend();
         }

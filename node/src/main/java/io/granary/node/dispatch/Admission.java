@@ -140,7 +140,7 @@ final class Admission {
         long flags = unit.flags();
         return command.accepts(unit.request().count()) && command.hasBody() && (flags & session.guarded()) == 0
                 && (leased || !awaitsLease(flags)) && !permissions.deny(session, command, unit.request())
-                && ((flags & WrittenGroups.MAY_ADD) == 0 || hasRoom(session, unit));
+                && ((flags & WrittenGroups.MAY_ADD) == 0 || hasFreeMemory(session, unit));
     }
 
     /** The first test is the only one for a read that is not linearizable. */
@@ -148,9 +148,9 @@ final class Admission {
         return (flags & condition.restrictedFlags()) != 0 && (needsLease(flags, condition.replica()) || readsWithLease(flags));
     }
 
-    private boolean hasRoom(ClientSession session, Unit unit) {
+    private boolean hasFreeMemory(ClientSession session, Unit unit) {
         outOfMemory = null;
-        return memory.hasRoom(session, unit);
+        return memory.hasFreeMemory(session, unit);
     }
 
     /** As {@link #isClear}, for any client. It also checks the slot and the role, because a transaction is refused before it runs. */
@@ -361,7 +361,7 @@ final class Admission {
             return session.redirects() ? atPrimary(session, unit) : null;
         }
         ClusterView view = services.view();
-        return Router.runsHere(view, unit.slot()) ? null : elsewhere(session, unit, view);
+        return Router.runsHere(view, unit.slot()) ? null : clusterRedirect(session, unit, view);
     }
 
     /** Names the primary if this replica should not run a request on data. Only for clients that follow the redirect. */
@@ -382,7 +382,7 @@ final class Admission {
     }
 
     /** Returns the redirect, or null if this node serves the slot after all. */
-    @Nullable CommandException elsewhere(ClientSession session, Unit unit, ClusterView view) {
+    @Nullable CommandException clusterRedirect(ClientSession session, Unit unit, ClusterView view) {
         if (session.atStandaloneReplica()) {
             // as a replica of Redis, it also answers while no primary does
             return view.isOfMyShard(unit.slot()) ? null : WriteLease.REFUSAL;

@@ -168,18 +168,18 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         wakeReaders();
     }
 
-    /** The error that names the limit if the node has no room for further data, even after evictions. The caller holds no lock. */
+    /** The error that names the limit if the node has no memory for further data, even after evictions. The caller holds no lock. */
     public @Nullable CommandException memoryRefusal() {
         return services.condition().paused() ? null : services.memory().refusal();
     }
 
     /** Whether the process has memory for temporary buffers of this size. */
-    public boolean hasRoomForBuffers(long bytes) {
+    public boolean hasMemoryForBuffers(long bytes) {
         return services.condition().budget().roomBytes() >= bytes;
     }
 
     /** Whether the data can grow by so many bytes without an eviction. */
-    public boolean hasRoomFor(long bytes) {
+    public boolean fitsWithoutEviction(long bytes) {
         return services.memory().missingBytes(bytes) == 0;
     }
 

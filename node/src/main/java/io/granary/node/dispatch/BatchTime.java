@@ -32,7 +32,7 @@ final class BatchTime {
     }
 
     /** Takes over the time of another dispatcher that runs commands of the same batch. */
-    void goOnFrom(BatchTime other) {
+    void continueFrom(BatchTime other) {
         nowMs = other.nowMs;
         lapNanos = other.lapNanos;
         nowReadNanos = other.nowReadNanos;

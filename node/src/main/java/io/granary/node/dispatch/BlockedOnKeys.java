@@ -13,7 +13,7 @@ public interface BlockedOnKeys {
     /**
      * Blocks the client of a call until one of its keys has data. The lock of the keys is held.
      *
-     * @return is told how many nanoseconds the command has taken before it has blocked the client
+     * @return a listener for the nanoseconds that the command took before it blocked the client
      */
     LongConsumer await(NodeCall call, KeyWait wait);
 

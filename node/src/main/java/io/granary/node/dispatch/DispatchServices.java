@@ -57,7 +57,7 @@ public final class DispatchServices {
     private final MemoryGuard memory;
     private final ActiveDefrag defrag;
     private final Spills spills;
-    private final Overdraft overdraft;
+    private final GrowthAllowance growthAllowance;
     private final Demands demands;
     private final Monitors monitors;
     private final SlowLog slowLog;
@@ -106,7 +106,7 @@ public final class DispatchServices {
         this.memory = memory;
         this.defrag = defrag;
         this.spills = spills;
-        this.overdraft = new Overdraft(condition.budget(), keyspace, memory);
+        this.growthAllowance = new GrowthAllowance(condition.budget(), keyspace, memory);
         this.demands = new Demands(table);
         this.monitors = monitors;
         this.slowLog = slowLog;
@@ -245,8 +245,8 @@ public final class DispatchServices {
         return spills;
     }
 
-    Overdraft overdraft() {
-        return overdraft;
+    GrowthAllowance growthAllowance() {
+        return growthAllowance;
     }
 
     Demands demands() {

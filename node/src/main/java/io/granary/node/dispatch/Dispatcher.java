@@ -182,8 +182,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     // ---- commands inside the running one ----
 
     @Override
-    public boolean runElsewhere() {
-        return execution.runsElsewhere(call.caller());
+    public boolean redirectIfMoved() {
+        return execution.redirectIfMoved(call.caller());
     }
 
     @Override
@@ -260,7 +260,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** Begins a unit of a client whose batch the other dispatcher is running. */
     public void beginFor(ClientSession session, Dispatcher other) {
         execution.beginFor(session, other.execution);
-        answers.beginBehind(other.answers);
+        answers.beginAfter(other.answers);
         leased = other.leased;
         reply.resp3(session.resp3());
     }
@@ -271,8 +271,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     }
 
     /** Continues a client's batch after the other dispatcher has run one of its units, and takes over the reply. */
-    public void goOnBehind(Dispatcher other) {
-        time.goOnFrom(other.time);
+    public void continueAfter(Dispatcher other) {
+        time.continueFrom(other.time);
         answers.acknowledge(other.answers);
         other.replies.moveTo(replies);
         services.activity().note();
@@ -343,7 +343,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     private int runAll(ClientSession session, MemorySegment in, int from, int to) {
         int at = from;
-        while (at < to && mayGoOn(session)) {
+        while (at < to && mayContinue(session)) {
             RequestDecoder.Result last = batch.fill(session, in, at, to);
             if (batch.count() > 1) {
                 batch.prefetch(session.database());
@@ -402,7 +402,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
                     session.replies().awaitSocket();
                 }
             }
-            if (!mayGoOn(session)) {
+            if (!mayContinue(session)) {
                 break;
             }
             answers.immediate(pop);
@@ -444,7 +444,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
                 after = replies.size();
             }
             before = after;
-            if (i + 1 < count && !mayGoOn(session)) {
+            if (i + 1 < count && !mayContinue(session)) {
                 return i + 1;
             }
         }
@@ -455,8 +455,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         return replyBytes > REPLY_BYTES_BEFORE_FLUSH || services.condition().budget().pressure().reaches(MemoryPressure.LOW);
     }
 
-    /** Whether the next request may run at once. If the client has had its turn, its requests go on after those of other clients. */
-    private boolean mayGoOn(ClientSession session) {
+    /** Whether the next request may run at once. If the client has had its turn, its requests continue after those of other clients. */
+    private boolean mayContinue(ClientSession session) {
         if (time.lapNanos() - begunNanos >= TURN_NANOS && session.mayRun()) {
             session.suspension().letOthersRun();
         }

@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
  * <li>{@link LockedExecution}: everything that belongs to a change happens here, while no other thread sees its slot, and what
  *     has changed is appended to the log, at the latest before the lock is released.
  * <li>The lock is released, or kept for a moment ({@link KeptLocks}).
- * <li>{@link CallReports}: statistics and monitors, for which no other thread has to wait, and {@link #lookUp}.
+ * <li>{@link CallReports}: statistics and monitors, for which no other thread has to wait, and {@link #refreshClockAndSettings}.
  * </ol>
  * A fault of this program in the body or after it ends the call there: the locks are released, and the
  * client is closed ({@link io.granary.node.fault.Faults}).
  *
  * <p>What EXEC runs comes through {@link #runNext}, inside the body of EXEC: the body and the last stage, once more for each.
  *
- * <p>A command that changes the keyspace as a whole runs with all locks held ({@link #runAlone}): the log has one order for
+ * <p>A command that changes the keyspace as a whole runs with all locks held ({@link #runExclusively}): the log has one order for
  * all slots, and while an entry for all of them is appended, none of them may change.
  */
 final class Execution {
@@ -119,7 +119,7 @@ final class Execution {
 
     /** Begins a command for a client whose batch another execution of the same event loop is running. */
     void beginFor(Caller caller, Execution other) {
-        time.goOnFrom(other.time);
+        time.continueFrom(other.time);
         call.begin(caller, settings(caller));
     }
 
@@ -199,7 +199,7 @@ final class Execution {
         if (outcome == Outcome.BUSY) {
             return false;
         }
-        if (outcome == Outcome.ELSEWHERE && caller.standalone()) {
+        if (outcome == Outcome.REDIRECTED && caller.standalone()) {
             return false;
         }
         if (outcome == Outcome.REFUSED) {
@@ -225,7 +225,7 @@ final class Execution {
             reports.rejected(unit.command());
             time.lap();
         }
-        lookUp(caller, unit.command());
+        refreshClockAndSettings(caller, unit.command());
         return true;
     }
 
@@ -273,13 +273,13 @@ final class Execution {
         }
     }
 
-    /** The client behind a unit that has to wait or belongs to another node. A trusted caller's unit always runs. */
+    /** The client of a unit that has to wait or belongs to another node. A trusted caller's unit always runs. */
     private static ClientSession client(Caller caller) {
         return (ClientSession) caller;
     }
 
     /** The result of an attempt to run a command. */
-    private enum Outcome { RAN, ELSEWHERE, REFUSED, PAUSED, BUSY, ANSWERED }
+    private enum Outcome { RAN, REDIRECTED, REFUSED, PAUSED, BUSY, ANSWERED }
 
     /**
      * Whether the client waits because a long command holds a lock that this unit needs. This is for units that take locks in
@@ -328,7 +328,7 @@ final class Execution {
                 return Outcome.PAUSED;
             }
             if (clustered && !hereUnderLock(caller, unit)) {
-                return Outcome.ELSEWHERE;
+                return Outcome.REDIRECTED;
             }
             Outcome allowed = restrictions.applyUnderLock() ? recheck(caller, unit, slot) : Outcome.RAN;
             if (sourced != null && allowed == Outcome.RAN) {
@@ -365,7 +365,7 @@ final class Execution {
 
     private Outcome runUnlocked(Caller caller, Unit unit) {
         if (unit.slot() < Router.NO_KEYS && !hereUnderLock(caller, unit)) {
-            return Outcome.ELSEWHERE;
+            return Outcome.REDIRECTED;
         }
         outer = unit;
         if ((unit.flags() & Admission.WRITES) == 0) {
@@ -378,7 +378,7 @@ final class Execution {
                 return allowed;
             }
             if ((unit.command().flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE) {
-                return runAlone(caller, unit);
+                return runExclusively(caller, unit);
             }
             runAndServe(unit);
             return allowed;
@@ -419,7 +419,7 @@ final class Execution {
     }
 
     /**
-     * Whether blocked clients may run behind a unit. They may write, and a unit that only reads has not checked whether writes are
+     * Whether blocked clients may run after a unit. They may write, and a unit that only reads has not checked whether writes are
      * paused. Then {@link BlockedOnKeys#announceChanges} serves them after the pause.
      */
     private boolean mayServe(Unit unit) {
@@ -439,7 +439,7 @@ final class Execution {
             boolean held = slot != NO_HOLD && condition.holds(slot) && !condition.replica();
             return held || condition.handsOver() ? Outcome.PAUSED : Outcome.RAN;
         }
-        if (mayWriteNoMore(caller, unit)) {
+        if (isReadOnlyNow(caller, unit)) {
             return Outcome.REFUSED;
         }
         return condition.paused() || slot != NO_HOLD && condition.holds(slot) ? Outcome.PAUSED : Outcome.RAN;
@@ -455,10 +455,10 @@ final class Execution {
         return unit.has(CommandFlag.WHOLE_KEYSPACE) ? Effects.NO_SLOT : unit.slot() >= 0 ? unit.slot() : NO_HOLD;
     }
 
-    private Outcome runAlone(Caller caller, Unit unit) {
+    private Outcome runExclusively(Caller caller, Unit unit) {
         keyspace.lockAll();
         try {
-            if (mayWriteNoMore(caller, unit)) {
+            if (isReadOnlyNow(caller, unit)) {
                 return Outcome.REFUSED;
             }
             if (sources != null && !caller.trusted()) {
@@ -476,7 +476,7 @@ final class Execution {
     }
 
     /** Whether this node has become a replica, or has begun to follow another server, while the command waited for its locks. */
-    private boolean mayWriteNoMore(Caller caller, Unit unit) {
+    private boolean isReadOnlyNow(Caller caller, Unit unit) {
         return restrictions.applyUnderLock() && unit.has(CommandFlag.WRITE) && !caller.trusted()
                 && condition.refusalByRole(Admission.serverOf(caller, unit.command())) != null;
     }
@@ -546,18 +546,18 @@ final class Execution {
         time.lapSince(began);
     }
 
-    /** See {@link NestedExecution#runElsewhere}. */
-    boolean runsElsewhere(Caller caller) {
-        boolean elsewhere = mayWriteNoMore(caller, outer);
-        if (elsewhere) {
-            refusals.elsewhere(caller, Errors.discarded(refusalByRole(caller)).text());
+    /** See {@link NestedExecution#redirectIfMoved}. */
+    boolean redirectIfMoved(Caller caller) {
+        boolean moved = isReadOnlyNow(caller, outer);
+        if (moved) {
+            refusals.redirect(caller, Errors.discarded(refusalByRole(caller)).text());
         } else {
-            elsewhere = clustered && !hereUnderLock(caller, outer);
+            moved = clustered && !hereUnderLock(caller, outer);
         }
-        if (elsewhere && caller.standalone()) {
+        if (moved && caller.standalone()) {
             client(caller).relocation().withdraw(RequestEncoder.encode(words(outer.request())));
         }
-        return elsewhere;
+        return moved;
     }
 
     private static byte[][] words(Request request) {
@@ -574,12 +574,12 @@ final class Execution {
         if (caller.trusted() || Admission.isClearlyHere(client(caller), unit, view)) {
             return true;
         }
-        CommandException elsewhere = admission.elsewhere(client(caller), unit, view);
-        if (elsewhere == null) {
+        CommandException redirect = admission.clusterRedirect(client(caller), unit, view);
+        if (redirect == null) {
             return true;
         }
         unit.skip();
-        refusals.elsewhere(caller, elsewhere.text());
+        refusals.redirect(caller, redirect.text());
         return false;
     }
 
@@ -598,7 +598,7 @@ final class Execution {
      * advance for queued commands inside EXEC. The settings are read again after each command that is not for data, because it
      * may have changed them.
      */
-    private void lookUp(Caller caller, Command<NodeCall> command) {
+    private void refreshClockAndSettings(Caller caller, Command<NodeCall> command) {
         time.refresh();
         if ((command.flagBits() & FOR_DATA) == 0) {
             call.begin(caller, settings(caller));

@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the damaged value that has caused a fault in a command that only reads, or has only read so far. */
+/** Finds the corrupt value that has caused a fault in a command that only reads, or has only read so far. */
 final class FailedReads {
     private static final String UNKNOWN_KEY = "the value of one of the keys is damaged";
 
     private FailedReads() {}
 
-    /** Marks the damaged value among the keys of a call, and returns the error for the client. Returns null if there is none. */
-    static @Nullable CommandException damage(NodeCall call, Command<NodeCall> command, RuntimeException fault) {
+    /** Marks the corrupt value among the keys of a call, and returns the error for the client. Returns null if there is none. */
+    static @Nullable CommandException markCorrupt(NodeCall call, Command<NodeCall> command, RuntimeException fault) {
         boolean reads = command.is(CommandFlag.READONLY);
-        // Such a write has changed at most the damaged value itself. A replica that fails it asks for a full sync.
+        // Such a write has changed at most the corrupt value itself. A replica that fails it asks for a full sync.
         boolean beforeWrite = fault instanceof CorruptFrameException && call.changes() == 0;
         if (!(reads || beforeWrite) || fault instanceof CommandFault || ValueCheck.isOfAllocator(fault)) {
             return null;

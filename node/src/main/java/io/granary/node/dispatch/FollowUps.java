@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What follows from the changes of a client's command: their keys go to the queues of their sources, and collections above their limit
- * lose elements. It runs behind the command, while the locks of its keys are held, and belongs to the same unit in the log. A command
+ * lose elements. It runs after the command, while the locks of its keys are held, and belongs to the same unit in the log. A command
  * only notes its keys, so changes without consequences cost two comparisons.
  *
  * <p>To add a consequence, note the key in {@link #changed} or {@link #absent}, and run it in {@link #run}.
@@ -84,7 +84,7 @@ final class FollowUps {
         sourced = null;
         limited = null;
         if (completed && call.recording() && (command.flagBits() & REPEATED) != 0) {
-            // What follows comes behind the command in the log. For example, a key that its source cannot get is deleted again.
+            // What follows comes after the command in the log. For example, a key that its source cannot get is deleted again.
             call.recordChanges();
             call.repeatNothing();
         }

@@ -12,13 +12,13 @@ import java.util.Set;
 
 /**
  * Shortens a collection that a command has made larger than its limit (LIMIT). The removals are commands of their own: replicas and the
- * append-only file get them behind the command that has added the elements.
+ * append-only file get them after the command that has added the elements.
  */
 final class LimitedCollections {
 
     private static final Set<String> PUSH_AT_TAIL = Set.of("RPUSH", "RPUSHX");
-    private static final Set<String> PUSH_WHERE_TOLD = Set.of("LMOVE", "BLMOVE", "LMOVEM", "BLMOVEM");
-    private static final int TOLD = 4;
+    private static final Set<String> PUSH_AT_GIVEN_END = Set.of("LMOVE", "BLMOVE", "LMOVEM", "BLMOVEM");
+    private static final int DESTINATION_END = 4;
 
     private LimitedCollections() {}
 
@@ -35,7 +35,7 @@ final class LimitedCollections {
                 return;
             }
             boolean atHead = PUSH_AT_TAIL.contains(command.name())
-                    || (PUSH_WHERE_TOLD.contains(command.name()) && request.is(TOLD, "RIGHT"));
+                    || (PUSH_AT_GIVEN_END.contains(command.name()) && request.is(DESTINATION_END, "RIGHT"));
             remove(commands, type, changed, length, surplus, atHead);
             record = store.find(changed.key());
         }

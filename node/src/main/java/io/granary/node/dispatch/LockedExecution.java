@@ -237,15 +237,15 @@ final class LockedExecution {
         refusals.error(error);
     }
 
-    /** What to throw after a fault in a body: an error for the client if a read has met a damaged value, and otherwise the fault. */
+    /** What to throw after a fault in a body: an error for the client if a read has found a corrupt value, and otherwise the fault. */
     private RuntimeException explained(Unit unit, int slot, RuntimeException fault) {
-        CommandException damage = slot < 0 ? null : FailedReads.damage(call, unit.command(), fault);
-        if (damage == null) {
+        CommandException corruption = slot < 0 ? null : FailedReads.markCorrupt(call, unit.command(), fault);
+        if (corruption == null) {
             return fault;
         }
-        services.faults().report(unit.command().name() + ", which has met a damaged value", fault);
+        services.faults().report(unit.command().name() + ", which has read a corrupt value", fault);
         call.followUps().run(call.caller(), unit.command(), unit.request(), false, addedIn);
-        return damage;
+        return corruption;
     }
 
     private InternalCommands addedIn(int database) {

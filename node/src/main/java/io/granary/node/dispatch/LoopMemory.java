@@ -28,13 +28,13 @@ final class LoopMemory implements AutoCloseable {
     private static final long SPENT = -1;
 
     /** The time of writes between two searches for expired keys: usually, and while many have expired. */
-    private static final long CALM_NANOS = 2_000_000;
-    private static final long BEHIND_NANOS = 250_000;
+    private static final long INTERVAL_NANOS = 2_000_000;
+    private static final long BACKLOG_INTERVAL_NANOS = 250_000;
 
     /** The longest search. It is reached only after a batch that has taken at least half as long. */
     private static final long SEARCH_NANOS_MAX = 40_000_000;
 
-    /** The event loop reviews the budget of the node after so many batches with writes, or after {@link #CALM_NANOS} of them. */
+    /** The event loop reviews the budget of the node after so many batches with writes, or after {@link #INTERVAL_NANOS} of them. */
     private static final int BATCHES_PER_REVIEW = 64;
 
     private final DispatchServices services;
@@ -58,7 +58,7 @@ final class LoopMemory implements AutoCloseable {
 
     private long unreviewedNanos;
     private long writingNanos;
-    private boolean behind;
+    private boolean backlog;
 
     LoopMemory(DispatchServices services, RandomGenerator random) {
         this.services = services;
@@ -70,7 +70,7 @@ final class LoopMemory implements AutoCloseable {
     }
 
     /** Whether a unit that may add data can run without a removal. The caller may hold locks. */
-    boolean hasRoom(Caller caller, Unit unit) {
+    boolean hasFreeMemory(Caller caller, Unit unit) {
         added = true;
         if (!condition.memoryLimited()) {
             return true;
@@ -107,7 +107,7 @@ final class LoopMemory implements AutoCloseable {
         return guard.groups().active() ? writtenGroups.of(caller, unit) : 0;
     }
 
-    /** Makes room for a unit that may add data. Returns its error if there is none. No lock is held. */
+    /** Frees memory for a unit that may add data. Returns its error if that fails. No lock is held. */
     @Nullable CommandException refusal(ClientSession session, Unit unit) {
         long groups = groupsOf(session, unit);
         added = true;
@@ -144,8 +144,8 @@ final class LoopMemory implements AutoCloseable {
     }
 
     private void review(long nanos) {
-        unreviewedNanos += Math.max(nanos, CALM_NANOS / BATCHES_PER_REVIEW);
-        if (unreviewedNanos >= CALM_NANOS) {
+        unreviewedNanos += Math.max(nanos, INTERVAL_NANOS / BATCHES_PER_REVIEW);
+        if (unreviewedNanos >= INTERVAL_NANOS) {
             unreviewedNanos = 0;
             guard.review();
         }
@@ -163,9 +163,9 @@ final class LoopMemory implements AutoCloseable {
 
     private void expire(long nanos) {
         writingNanos += nanos;
-        if (writingNanos >= (behind ? BEHIND_NANOS : CALM_NANOS)) {
+        if (writingNanos >= (backlog ? BACKLOG_INTERVAL_NANOS : INTERVAL_NANOS)) {
             writingNanos = 0;
-            behind = remover.expire(Math.clamp(2 * nanos, 2 * BEHIND_NANOS, SEARCH_NANOS_MAX));
+            backlog = remover.expire(Math.clamp(2 * nanos, 2 * BACKLOG_INTERVAL_NANOS, SEARCH_NANOS_MAX));
         }
     }
 

@@ -13,7 +13,7 @@ public interface NestedExecution {
      * Whether the transaction must be refused after EXEC has taken its locks, because its slot or the role of primary has moved.
      * Writes the error.
      */
-    boolean runElsewhere();
+    boolean redirectIfMoved();
 
     /** Runs the queued commands in their order, and writes a reply for each. */
     void run(CommandQueue queue);

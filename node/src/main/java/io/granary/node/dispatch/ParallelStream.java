@@ -51,7 +51,7 @@ public final class ParallelStream implements AppliedStream {
     private final StreamApplication serial;
     private final StreamWorkers workers;
     private final LongSupplier leastBytes;
-    private final ParallelFigures figures;
+    private final ParallelMetrics metrics;
     private final StreamIndex index = new StreamIndex();
     private final StreamIndex[] pieces;
     private final BitSet stripes = new BitSet();
@@ -65,7 +65,7 @@ public final class ParallelStream implements AppliedStream {
     /** @param leastBytes the length of the shortest round; 0 for no rounds */
     public ParallelStream(
             DispatchServices services, Caller caller, StreamFollower follower, StreamApplication serial, StreamWorkers workers,
-            LongSupplier leastBytes, ParallelFigures figures) {
+            LongSupplier leastBytes, ParallelMetrics metrics) {
         this.keyspace = services.keyspace();
         this.clock = services.clock();
         this.caller = caller;
@@ -73,7 +73,7 @@ public final class ParallelStream implements AppliedStream {
         this.serial = serial;
         this.workers = workers;
         this.leastBytes = leastBytes;
-        this.figures = figures;
+        this.metrics = metrics;
         pieces = new StreamIndex[PIECES_OF_WORKER * workers.count()];
         Arrays.setAll(pieces, _ -> new StreamIndex());
     }
@@ -121,7 +121,7 @@ public final class ParallelStream implements AppliedStream {
         workers.run(parts, (worker, part) -> {
             long began = clock.nanos();
             work.accept(worker, part);
-            figures.worked(clock.nanos() - began);
+            metrics.worked(clock.nanos() - began);
         });
     }
 
@@ -216,7 +216,7 @@ public final class ParallelStream implements AppliedStream {
                 failure = failed;
             }
             if (worker != workers.own()) {
-                figures.assisted(bounds[part + 1] - bounds[part]);
+                metrics.assisted(bounds[part + 1] - bounds[part]);
             }
         } finally {
             for (int stripe = part; stripe < keyspace.stripes(); stripe += PARTS) {

@@ -33,7 +33,7 @@ final class Refusals {
      * Answers with an error that comes from the cluster. A client of the standalone server knows no cluster. It continues at the node
      * that serves it now, where the same request runs. Then this method returns false, because the request is not answered.
      */
-    boolean elsewhere(Caller caller, String text) {
+    boolean redirect(Caller caller, String text) {
         forgetPreparation(caller);
         if (caller.standalone() && caller instanceof ClientSession session) {
             session.relocation().begin();
@@ -45,7 +45,7 @@ final class Refusals {
 
     /**
      * Refuses a unit before it runs. If it is a command inside a transaction, EXEC is then refused, too. Returns false if the unit
-     * runs at another node instead: see {@link #elsewhere}.
+     * runs at another node instead: see {@link #redirect}.
      */
     boolean reject(Caller caller, Unit unit, CommandException reason, boolean redirected) {
         forgetPreparation(caller);
@@ -79,7 +79,7 @@ final class Refusals {
     private static void forgetPreparation(Caller caller) {
         if (caller instanceof ClientSession session) {
             session.suspension().preparation(null);
-            session.suspension().breakOff();
+            session.suspension().discardProgress();
         }
     }
 

@@ -125,7 +125,7 @@ final class SlotWrites {
         return first;
     }
 
-    /** Asks the follower whether the stream goes on after the error of the write that has just run. */
+    /** Asks the follower whether the stream continues after the error of the write that has just run. */
     boolean skipsFailed(Unit unit) {
         Request request = unit.request();
         int key = unit.command().firstKey();

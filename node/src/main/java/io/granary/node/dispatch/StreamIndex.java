@@ -18,7 +18,7 @@ final class StreamIndex {
 
     /** @param command the index of the command in its table */
     void add(int end, int command, int itsClass) {
-        makeRoom(1);
+        ensureCapacity(1);
         classes[count] = itsClass;
         commands[count] = command;
         starts[++count] = end;
@@ -26,14 +26,14 @@ final class StreamIndex {
 
     /** Adds requests that begin where these end. */
     void addAll(StreamIndex next) {
-        makeRoom(next.count);
+        ensureCapacity(next.count);
         System.arraycopy(next.starts, 1, starts, count + 1, next.count);
         System.arraycopy(next.classes, 0, classes, count, next.count);
         System.arraycopy(next.commands, 0, commands, count, next.count);
         count += next.count;
     }
 
-    private void makeRoom(int more) {
+    private void ensureCapacity(int more) {
         if (count + more > classes.length) {
             int size = Math.max(count + more, 2 * count);
             starts = Arrays.copyOf(starts, size + 1);

@@ -173,7 +173,7 @@ public final class UnitMemory extends AllocationGate {
     private void admitWrite(Command<NodeCall> command, int slot) {
         NodeCall running = running();
         if (!wrote && (Demands.overdraws(command, running.request()) || addsExpiryNearLimit(command, slot))) {
-            requireOverdraft();
+            requireAllowance();
         }
         if (demands.of(command) == null) {
             return;
@@ -184,7 +184,7 @@ public final class UnitMemory extends AllocationGate {
 
     private boolean addsExpiryNearLimit(Command<?> command, int slot) {
         Request request = running().request();
-        if (!demands.isExpiring(command) || !services.overdraft().isExhausted() || !Demands.mayAddExpiry(request)) {
+        if (!demands.isExpiring(command) || !services.growthAllowance().isExhausted() || !Demands.mayAddExpiry(request)) {
             return false;
         }
         SlotStore store = services.keyspace().store(running().database(), slot);
@@ -210,7 +210,7 @@ public final class UnitMemory extends AllocationGate {
                 : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT) && !STATELESS.contains(command.name());
         wrote |= hasEffect && (completed || running().changes() > 0);
         changedData |= wrote && command.is(CommandFlag.WRITE);
-        // the script goes on, and may be ended while it writes its own reply
+        // the script continues, and may be ended while it writes its own reply
         interruptible = ofScript != null;
         ofScript = null;
     }
@@ -316,7 +316,7 @@ public final class UnitMemory extends AllocationGate {
     /** Refuses a transaction unless there is memory for its commands from an index on. The earlier ones have only read. */
     void admitTransaction(CommandQueue queue, int first) {
         if (applies()) {
-            reserve(forecast().ofTransaction(queue, first, this::requireOverdraft));
+            reserve(forecast().ofTransaction(queue, first, this::requireAllowance));
         }
     }
 
@@ -333,7 +333,7 @@ public final class UnitMemory extends AllocationGate {
                 throw Errors.BEYOND_LIMIT;
             }
             if (mayAdd) {
-                requireOverdraft();
+                requireAllowance();
             }
             reserve(heldBytes > LARGE_BYTES ? heldBytes * copiesOfWrite() : 0);
         }
@@ -351,7 +351,7 @@ public final class UnitMemory extends AllocationGate {
         dirty = true;
         uncountedBytes += grownBytes + requestBytes;
         if (uncountedBytes > MemoryBudget.SMALL_BYTES) {
-            // a pipeline of small scripts must not outrun the overdraft
+            // a pipeline of small scripts must not outrun the growth allowance
             uncountedBytes = 0;
             budget.recount();
         }
@@ -413,8 +413,8 @@ public final class UnitMemory extends AllocationGate {
         return call.recording() ? 3 : 1;
     }
 
-    private void requireOverdraft() {
-        if (services.overdraft().isExhausted()) {
+    private void requireAllowance() {
+        if (services.growthAllowance().isExhausted()) {
             noteLack(budget.limit().keptBytes());
             noteRefusal();
             throw Errors.BEYOND_LIMIT;
@@ -425,7 +425,7 @@ public final class UnitMemory extends AllocationGate {
         if (bytes <= LARGE_BYTES) {
             return;
         }
-        // first, so that two event loops do not count on the same room
+        // first, so that two event loops do not count on the same free memory
         budget.reserve(bytes);
         reservedBytes += bytes;
         dirty = true;
@@ -448,7 +448,7 @@ public final class UnitMemory extends AllocationGate {
         dirty = true;
         buffered |= use == Use.BUFFER;
         return applies() && switch (use) {
-            // the room for the request's own bytes was checked when they arrived
+            // the memory for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
             case JAVA_HEAP -> lacks(bytes, true);
@@ -506,7 +506,7 @@ public final class UnitMemory extends AllocationGate {
         if (!interruptible) {
             return;
         }
-        // A script also needs room for the Lua values. A reply for the client stays out of the reserve, where the client would be closed.
+        // A script also needs memory for the Lua values. A reply for the client stays out of the reserve, where the client would be closed.
         long neededBytes = REPLY_STEP_BYTES + (ofScript != null ? bytes + bytes / 2 : wrote ? usableReserveBytes() : 0);
         if (isLong && !spilled && applies() && lacks(neededBytes)) {
             throw new ReplyTooLongException(NO_REPLY + " (memory-limit)");

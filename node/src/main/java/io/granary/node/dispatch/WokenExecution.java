@@ -132,7 +132,7 @@ public final class WokenExecution {
         return call.next;
     }
 
-    /** The offset in the replication log behind the changes of the latest command, or {@link #NO_WRITE}. */
+    /** The offset in the replication log after the changes of the latest command, or {@link #NO_WRITE}. */
     public long offset() {
         return offset;
     }

@@ -60,8 +60,8 @@ public final class ReplicationSection implements InfoSection {
         ReplicaMetrics figures = ReplicaMetrics.of(replication);
         if (figures != null) {
             ofReplica(out, figures);
-            out.field("repl_parallel_usec", replication.parallelFigures().micros())
-                    .field("repl_assisted_commands", replication.parallelFigures().assistedCommands());
+            out.field("repl_parallel_usec", replication.parallelMetrics().micros())
+                    .field("repl_assisted_commands", replication.parallelMetrics().assistedCommands());
         } else if (site != null) {
             // as in the reply to ROLE
             out.field("master_host", site).field("master_port", 0);

@@ -8,7 +8,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.AppliedStream;
 import io.granary.node.dispatch.Dispatcher;
-import io.granary.node.dispatch.ParallelFigures;
+import io.granary.node.dispatch.ParallelMetrics;
 import io.granary.node.dispatch.ParallelStream;
 import io.granary.node.dispatch.StreamApplication;
 import io.granary.node.dispatch.StreamFollower;
@@ -32,7 +32,7 @@ public final class PrimaryConnector {
     private final NodeConnector nodes;
     private final Clock clock;
     private final LongSetting parallelBytes;
-    private final ParallelFigures parallelFigures = new ParallelFigures();
+    private final ParallelMetrics parallelMetrics = new ParallelMetrics();
 
     /** @param loops asked for when a connection is made */
     public PrimaryConnector(
@@ -87,11 +87,11 @@ public final class PrimaryConnector {
             }
         }
         return workers.count() == 1 ? serial
-                : new ParallelStream(own.services(), session, follower, serial, workers, parallelBytes::value, parallelFigures);
+                : new ParallelStream(own.services(), session, follower, serial, workers, parallelBytes::value, parallelMetrics);
     }
 
-    public ParallelFigures parallelFigures() {
-        return parallelFigures;
+    public ParallelMetrics parallelMetrics() {
+        return parallelMetrics;
     }
 
     /**

@@ -8,7 +8,7 @@ import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.Restriction;
 import io.granary.node.config.Configuration;
-import io.granary.node.dispatch.ParallelFigures;
+import io.granary.node.dispatch.ParallelMetrics;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
@@ -238,8 +238,8 @@ public final class Replication implements AutoCloseable {
         settings.nodeId(name);
     }
 
-    public ParallelFigures parallelFigures() {
-        return connector.parallelFigures();
+    public ParallelMetrics parallelMetrics() {
+        return connector.parallelMetrics();
     }
 
     /** The number of requests in the stream that have caused an error. */

@@ -105,7 +105,7 @@ final class ScriptLane {
             return true;
         }
         request.trim();
-        main.goOnBehind(own);
+        main.continueAfter(own);
         switch (run.failure) {
             case RuntimeException exception -> throw exception;
             case Error error -> throw error;

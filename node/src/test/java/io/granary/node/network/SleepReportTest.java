@@ -13,17 +13,17 @@ class SleepReportTest {
 
     private final SleepReport strategy = new SleepReport();
 
-    /** The decision for so many ready sockets, and how many calm turns the thread of the event loop has counted afterwards. */
-    private record Outcome(int strategy, long calmTurns) {}
+    /** The decision for so many ready sockets, and how many idle turns the thread of the event loop has counted afterwards. */
+    private record Outcome(int strategy, long idleTurns) {}
 
     private Outcome look(int ready, boolean hasTasks) throws Exception {
         AtomicInteger decision = new AtomicInteger();
-        AtomicLong calmTurns = new AtomicLong();
+        AtomicLong idleTurns = new AtomicLong();
         AtomicReference<Exception> failure = new AtomicReference<>();
         Thread loop = new ClientThread(null, () -> {
             try {
                 decision.set(strategy.calculateStrategy(() -> ready, hasTasks));
-                calmTurns.set(ClientThread.calmTurns());
+                idleTurns.set(ClientThread.idleTurns());
             } catch (Exception e) {
                 failure.set(e);
             }
@@ -31,7 +31,7 @@ class SleepReportTest {
         loop.start();
         loop.join();
         assertThat(failure.get()).isNull();
-        return new Outcome(decision.get(), calmTurns.get());
+        return new Outcome(decision.get(), idleTurns.get());
     }
 
     @Test
@@ -40,7 +40,7 @@ class SleepReportTest {
     }
 
     @Test
-    void anEventLoopWithASingleReadySocketIsCalm() throws Exception {
+    void anEventLoopWithASingleReadySocketIsIdle() throws Exception {
         assertThat(look(1, false)).isEqualTo(new Outcome(1, 1));
     }
 
@@ -55,8 +55,8 @@ class SleepReportTest {
     }
 
     @Test
-    void aCalmEventLoopRarelyChecksItsSocketsUntilSeveralAreReady() throws Exception {
-        int turns = SleepReport.CALM_TURNS;
+    void anIdleEventLoopRarelyChecksItsSocketsUntilSeveralAreReady() throws Exception {
+        int turns = SleepReport.IDLE_TURNS;
         assertThat(checksIn(turns, 0, false)).isEqualTo(turns);
         assertThat(checksIn(10 * turns, 0, false)).isEqualTo(10);
         assertThat(checksIn(turns + 1, 0, true)).as("with tasks").isEqualTo(turns + 1);

@@ -474,7 +474,7 @@ final class Steps {
         refusal = null;
         try {
             CompressionEntry entry = CompressionEntry.parse(request);
-            if (entry.dictionary() != null || commands.hasRoomFor(keyspace.compression().savedBytes())) {
+            if (entry.dictionary() != null || commands.fitsWithoutEviction(keyspace.compression().savedBytes())) {
                 entry.applyIf(() -> IntStream.of(entry.slots().toArray()).allMatch(this::mayChange), keyspace, services.log());
             }
         } catch (CommandException failure) {

@@ -343,7 +343,7 @@ final class KeyReturn {
                 || commands.wouldEvict(store.database(), store.memory().asSlice(store.keyOffset(record), store.keyLength(record)), bytes)) {
             throw new IOException(WOULD_EVICT);
         }
-        if (!commands.hasRoomForBuffers(bytes)) {
+        if (!commands.hasMemoryForBuffers(bytes)) {
             throw new IOException("a copy of the key " + DamagedKeys.shown(store, record) + " does not fit. Raise memory-limit");
         }
     }

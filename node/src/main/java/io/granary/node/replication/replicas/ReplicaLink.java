@@ -33,7 +33,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     private static final SendGathering.Loop LOOP = new SendGathering.Loop() {
         @Override
         public long calmTurns() {
-            return ClientThread.calmTurns();
+            return ClientThread.idleTurns();
         }
 
         @Override

@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Bounds the data that workers add to a full node. As in Redis, {@code maxmemory} stops neither XREADGROUP nor a script that begins with a
  * removal, so that a full queue can drain. Close to the reserve, these requests run only while the data have not grown by more than a small
- * allowance. So workers that remove as much as they add go on under any pressure. The same bound applies to the first
+ * allowance. So workers that remove as much as they add continue under any pressure. The same bound applies to the first
  * expiry of a key. From any thread.
  */
-final class Overdraft {
+final class GrowthAllowance {
 
     private static final long NONE = Long.MAX_VALUE;
 
@@ -20,7 +20,7 @@ final class Overdraft {
     private final MemoryGuard guard;
     private final AtomicLong dataBytesMax = new AtomicLong(NONE);
 
-    Overdraft(MemoryBudget budget, Keyspace keyspace, MemoryGuard guard) {
+    GrowthAllowance(MemoryBudget budget, Keyspace keyspace, MemoryGuard guard) {
         this.budget = budget;
         this.keyspace = keyspace;
         this.guard = guard;

@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /** How much of its primaries' streams this node has applied in parallel. From any thread. */
-public final class ParallelFigures {
+public final class ParallelMetrics {
 
     private final LongAdder nanos = new LongAdder();
     private final LongAdder assisted = new LongAdder();
