@@ -14,6 +14,8 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.masterreplica.MasterReplica;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +30,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +44,7 @@ import redis.clients.jedis.Jedis;
 
 /**
  * With the settings of the job queue guide, clients that ask each node for its role find the primary: HAProxy with the configuration of
- * the manual, Redisson in replicated mode, and Lettuce with a static list.
+ * the manual, Redisson in replicated mode, and Lettuce, GLIDE and Predis with a list of nodes.
  */
 @Tag("system")
 class NodeListClientsTest {
@@ -50,7 +54,7 @@ class NodeListClientsTest {
     private static final int JOBS_PER_STEP = 100;
     private static final int BACKLOG = 20;
 
-    /** A client's connection to its queue. {@code pop} returns null after a second without a job. */
+    /** A client's connection to its queue. {@code pop} returns null without a job. */
     private record Link(Consumer<String> push, Callable<String> pop, Runnable close) {}
 
     /** A producer and a worker in one thread. As applications do, it connects again after an error. */
@@ -112,6 +116,38 @@ class NodeListClientsTest {
         }
     }
 
+    /** A client in another language, from {@code resources/clients}. */
+    private record ClientProcess(Process process) implements AutoCloseable {
+
+        static ClientProcess start(String interpreter, String file, String... arguments) throws IOException {
+            ProcessBuilder builder = new ProcessBuilder(Programs.find(interpreter).toString(), "src/test/resources/clients/" + file);
+            builder.command().addAll(List.of(arguments));
+            return new ClientProcess(builder.redirectError(Redirect.INHERIT).start());
+        }
+
+        Link link() {
+            return new Link(job -> ask("push " + job), () -> ask("pop"), () -> { });
+        }
+
+        private @Nullable String ask(String request) {
+            try {
+                process.outputWriter().append(request).append('\n').flush();
+                String reply = process.inputReader().readLine();
+                if (reply == null || !reply.startsWith("+")) {
+                    throw new IOException(reply);
+                }
+                return reply.length() == 1 ? null : reply.substring(1);
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        }
+
+        @Override
+        public void close() {
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
     @Test
     void aReplicaCrashDisturbsNoClientAndAPrimaryCrashLosesNoJob(@TempDir Path directory) throws IOException {
         try (TestCluster cluster = TestCluster.start(ClusterPlan.of(1, 2, "--standalone-forwarding", "no", "--cluster-promise", "on",
@@ -124,10 +160,18 @@ class NodeListClientsTest {
                     .redirectErrorStream(true).redirectOutput(log.toFile()).start();
             try {
                 await().atMost(TIMEOUT).until(() -> Files.readString(log).lines().filter(line -> line.contains("is DOWN")).count() >= 2);
-                try (Application balanced = new Application("HAProxy", () -> jedis(front));
+                int primary = ports.get(cluster.nodes().indexOf(cluster.primaryOf("")));
+                String list = Stream.concat(Stream.of(primary), ports.stream()).distinct().map(String::valueOf)
+                        .collect(Collectors.joining(","));
+                try (ClientProcess node = ClientProcess.start("node", "glide-queue.js", list,
+                                Programs.installed("glide/node_modules/@valkey/valkey-glide").toString());
+                        ClientProcess php = ClientProcess.start("php", "predis-queue.php", list);
+                        Application glide = new Application("GLIDE", node::link);
+                        Application predis = new Application("Predis", php::link);
+                        Application balanced = new Application("HAProxy", () -> jedis(front));
                         Application redisson = new Application("Redisson", () -> redisson(ports));
                         Application lettuce = new Application("Lettuce", () -> lettuce(ports))) {
-                    crashNodes(cluster, ports, List.of(balanced, redisson, lettuce));
+                    crashNodes(cluster, ports, List.of(balanced, redisson, lettuce, glide, predis));
                 }
             } finally {
                 haproxy.destroyForcibly().onExit().join();
