@@ -19,7 +19,7 @@ final class JobOracle implements AutoCloseable {
 
     /** The settings of the job queue guide. */
     static final List<String> DIRECTIVES = List.of("--cluster-promise", "on", "--appendonly", "yes", "--appendfsync", "always",
-            "--pop-delivery", "at-least-once", "--shutdown-on-sigterm", "failover");
+            "--pop-delivery", "at-least-once", "--standalone-forwarding", "no", "--shutdown-on-sigterm", "failover");
 
     private static final int TOP_UP_MS = 50;
 

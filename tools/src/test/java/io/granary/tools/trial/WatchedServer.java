@@ -139,10 +139,11 @@ final class WatchedServer implements AutoCloseable {
         });
     }
 
+    /** A further primary that has lost its last slot may have become a third replica. */
     private boolean hasReplicas(int node) throws IOException {
         InfoText info = nodes.get(node).info("replication");
         return IntStream.range(0, NODES - 1).allMatch(replica -> info.text("slave" + replica).contains("state=online"))
-                && (!info.fields().containsKey("write_quorum_replicas") || info.number("write_quorum_replicas") == NODES - 1);
+                && (!info.fields().containsKey("write_quorum_replicas") || info.number("write_quorum_replicas") >= NODES - 1);
     }
 
     /** Separates a node from the other nodes and from the Sentinel processes, which the network does not recognize. */
