@@ -67,6 +67,15 @@ public final class TcpProxy implements AutoCloseable {
         Thread.startVirtualThread(this::accept);
     }
 
+    /** A load balancer that sends each connection to the next of the ports that are in service. */
+    public static TcpProxy roundRobin(Supplier<List<Integer>> ports) {
+        AtomicInteger connections = new AtomicInteger();
+        return new TcpProxy(() -> {
+            List<Integer> targets = ports.get();
+            return targets.get(connections.getAndIncrement() % targets.size());
+        }, () -> (_, _, _) -> true);
+    }
+
     public int port() {
         return listener.getLocalPort();
     }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.client.Address;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.Survey;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -73,17 +75,25 @@ final class TopCommand implements Callable<Integer> {
             page.accept(first);
             Survey last = first;
             while (screen.isRead() && !quits((long) (intervalSeconds * MS_PER_SECOND))) {
-                Survey now = seeds.withServers(options.access());
-                if (now.answering().isEmpty()) {
-                    // The addresses that the user typed are down; other nodes may know more.
-                    now = Survey.withServers(last.reports().stream().map(NodeReport::address).toList(), options.access());
-                }
+                Survey now = again(last, seeds);
                 page.accept(now);
                 last = now.answering().isEmpty() ? last : now;
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Asks each member once, at its own address. A request through a load balancer would count as a client's. */
+    private Survey again(Survey last, Seeds seeds) {
+        List<Address> members = last.members().answering().stream().map(NodeReport::address).toList();
+        Survey now = Survey.withServers(last.isCluster() ? members : seeds.addresses(), options.access());
+        if (!now.members().answering().isEmpty()) {
+            return now;
+        }
+        // these nodes are down, or have left the cluster; other addresses may lead to it
+        Stream<Address> all = Stream.concat(seeds.addresses().stream(), last.reports().stream().map(NodeReport::address));
+        return Survey.withServers(all.toList(), options.access());
     }
 
     /** Waits until the next update is due. Returns true if the user quits before. */

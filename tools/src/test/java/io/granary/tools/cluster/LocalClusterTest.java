@@ -88,6 +88,7 @@ class LocalClusterTest {
         Run.expecting(0, "del-node", nodes.getFirst().toString(), nodes.getLast().toString(), "--yes");
 
         await().until(() -> LocalCluster.resumed(data, null, null).addresses().equals(nodes.subList(0, NODES - 1)));
+        assertThat(LocalCluster.resumed(data, nodes.getFirst().port(), null).addresses()).isEqualTo(nodes.subList(0, NODES - 1));
         assertThat(LocalCluster.members(data).others().addresses()).containsExactly(nodes.getLast());
         assertThat(LocalCluster.resumed(data, null, NODES).addresses()).isEqualTo(nodes);
         assertThat(Run.expecting(0, "down", "--data", data.toString(), "--wipe", "--yes").out()).contains(NODES + " nodes stopped");

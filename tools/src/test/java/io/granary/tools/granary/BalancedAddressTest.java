@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
@@ -16,6 +17,7 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -25,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -127,6 +130,44 @@ class BalancedAddressTest extends EmbeddedStories {
                 keys.assertIntact();
             }
         }
+    }
+
+    @Simulated
+    void aContinuousBackupRecordsEachShard() throws IOException, InterruptedException {
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, NO_SYNC_DELAY);
+        try (TcpProxy balancer = roundRobin(cluster.nodes())) {
+            Thread backup = Thread.ofPlatform().start(() -> Run.of("backup", "--continuous", balancer.address(), folder.toString()));
+            Keys keys;
+            Instant written;
+            try {
+                await().until(() -> Survey.spreadingFrom(List.of(Address.parse(cluster.node(0).address())), ACCESS).lastBackup() > 0);
+                keys = Keys.write(Address.parse(cluster.node(0).address()), 300);
+                written = Instant.now().plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+                await().until(() -> Run.of("restore", balancer.address(), folder.toString(), "--at", written.toString(),
+                        "--prefix", "probe:").code() == 0);
+            } finally {
+                backup.interrupt();
+                backup.join();
+            }
+            run(0, balancer, "call", "--only-primaries", "FLUSHALL");
+            run(0, balancer, "restore", folder, "--at", written);
+            keys.assertIntact();
+        }
+    }
+
+    @Simulated
+    void topDoesNotCountItsOwnCommands() throws InterruptedException {
+        cluster = EmbeddedCluster.start(3);
+        StringWriter out = new StringWriter();
+        Supplier<List<String>> totals = () -> out.toString().lines().filter(line -> line.contains("slots served")).toList();
+        try (TcpProxy balancer = roundRobin(cluster.nodes())) {
+            Thread top = Thread.ofPlatform().start(() -> Run.printingTo(out, "top", balancer.address(), "--interval", "1"));
+            await().until(() -> totals.get().size() > 3);
+            top.interrupt();
+            top.join();
+        }
+        // the first page has the rates that the nodes report
+        assertThat(totals.get().stream().skip(1)).allMatch(line -> line.endsWith(" 0 ops/s"));
     }
 
     /** The simulator cannot run its web server. */

@@ -7,7 +7,14 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.Contact;
+import io.granary.tools.cluster.Host;
+import io.granary.tools.cluster.InfoText;
+import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +54,24 @@ class HostsTest {
                     .hasSize(3).noneMatch(address -> address.startsWith("127.0.0.1:"));
             assertThat(Run.expecting(0, "failover", any, "--all-of", "127.0.0.1").out()).contains("no primary with slots is on");
         }
+    }
+
+    /** As in {@code failover localhost:6379 --all-of localhost}, where the node announces the address of its machine. */
+    @Test
+    void localhostNamesEachAddressOfThisMachine() throws IOException {
+        InetAddress own = NetworkInterface.networkInterfaces().flatMap(NetworkInterface::inetAddresses)
+                .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress()).findFirst()
+                .orElseThrow(() -> new AssertionError("this test needs a machine with a network address"));
+
+        assertThat(Host.named("localhost").has(nodeAt(own.getHostAddress()))).isTrue();
+        assertThat(Host.named("localhost").has(nodeAt("127.0.0.2"))).isFalse();
+        assertThat(Host.named("localhost").has(nodeAt("203.0.113.1"))).isFalse();
+        assertThat(Host.named("127.0.0.2").has(nodeAt(own.getHostAddress()))).isFalse();
+    }
+
+    private static NodeReport nodeAt(String host) {
+        InfoText nothing = InfoText.parse("");
+        return new NodeReport(new Address(host, 6379), new Contact.Answered(), null, List.of(), nothing, nothing, 0, null);
     }
 
     private static String announce(EmbeddedNode node, String host) throws IOException {

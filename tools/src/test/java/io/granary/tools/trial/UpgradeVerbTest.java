@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TcpProxy;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import io.granary.slots.tier.Programs;
@@ -103,24 +104,26 @@ class UpgradeVerbTest extends ClusterStories {
         }
     }
 
-    /** After three restarts, a node is stopped, but does not start. The second run begins with this node. */
+    /** After three restarts, a node is stopped, but does not start. The second run begins with this node. Both use a load balancer. */
     @Test
     @Order(4)
     void itContinuesWhereItStoppedAndLosesNoWrite() throws IOException {
         List<Address> nodes = cluster.nodes().stream().map(TrialNode::address).toList();
         try (Operator operator = new Operator(cluster, present, folder.resolve("operator"));
+                TcpProxy balancer = TcpProxy.roundRobin(
+                        () -> cluster.nodes().stream().filter(TrialNode::isRunning).map(node -> node.address().port()).toList());
                 CheckedLoad load = CheckedLoad.start(nodes, _ -> true, CLIENTS, KEYS, PACE_NS)) {
             String command = operator.script() + " {node}";
             operator.failAfter(3);
             long upgradeNanos = System.nanoTime();
 
-            Run stopped = Run.expecting(1, "upgrade", any, "--run", command, "--timeout", PATIENCE_SECONDS);
+            Run stopped = Run.expecting(1, "upgrade", balancer.address(), "--run", command, "--timeout", PATIENCE_SECONDS);
             assertThat(stopped.err()).contains("has failed with exit code 7");
             assertThat(operator.restarts()).hasSize(3);
             String running = operator.restarts().getFirst();
             assertThat(Run.expecting(3, "check", running).out()).contains("different builds: " + FORMER_BUILD + " on ", PRESENT_BUILD);
-            JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", Operator.beginning(stopped), "--json",
-                    "--timeout", PATIENCE_SECONDS).json();
+            JsonNode done = Run.expecting(0, "upgrade", balancer.address(), "--run", command, "--since", Operator.beginning(stopped),
+                    "--json", "--timeout", PATIENCE_SECONDS).json();
 
             double longestMs = load.longestStallMs(upgradeNanos);
             long failoverNanos = System.nanoTime();
