@@ -87,6 +87,10 @@ standaloneService:
 # Opens the Sentinel port, and adds the Service NAME-sentinel. The default is true only for three-nodes.
 sentinel: null
 
+# A ValidatingAdmissionPolicy that lets only the chart's Jobs remove pods. It is cluster-scoped, so set false if your permissions are
+# limited to a namespace. The default is true on Kubernetes 1.30 or later, unless Helm finds a StatefulSet that runs without it.
+scaleGuard: null
+
 networkPolicy:
   enabled: true
   # The NetworkPolicy peers that may reach the client and metrics ports. The default is all.

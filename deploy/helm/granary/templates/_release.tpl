@@ -18,28 +18,38 @@ adopt its pods. A fullnameOverride may be the label of another chart's pods.
 {{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "granary.name" .) | toJson }}
 {{- end }}
 
-{{/*
-The StatefulSet's "replicas", which is usually empty: only the Job NAME-post sets that field, so a skipped hook removes no pod.
-
-Without the field, Kubernetes would keep only one pod of a StatefulSet whose last manifest had it, and only one of the pods that a deleted
-StatefulSet has left. These two keep the field, but the template never lowers it.
-*/}}
-{{- define "granary.declaredReplicas" -}}
+{{/* The name of the admission policy and its binding, if the release has them. The owner of an older release may lack the permissions. */}}
+{{- define "granary.scaleGuard" -}}
 {{- $live := include "granary.live" . | fromJson }}
-{{- $count := dig "spec" "replicas" 0 $live }}
-{{- if not $live }}
+{{- $default := or (not $live) (dig "metadata" "annotations" "granary.io/scale-guard" "" $live) }}
+{{- $default = and $default (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
+{{- if and (include "granary.isCluster" .) (kindIs "bool" .Values.scaleGuard | ternary .Values.scaleGuard $default) }}
+{{- include "granary.name" . }}.{{ .Release.Namespace }}
+{{- end }}
+{{- end }}
+
+{{/*
+The StatefulSet's "replicas". Unless the scale guard is already in force, it covers all existing pods, also those of a deleted StatefulSet.
+The Job NAME-post then removes the surplus.
+*/}}
+{{- define "granary.replicas" -}}
+{{- $count := include "granary.pods" . }}
+{{- $live := include "granary.live" . | fromJson }}
+{{- $guard := include "granary.scaleGuard" . }}
+{{- if not (include "granary.isCluster" .) }}
+{{- else if not $live }}
 {{- $ordinal := printf "^%s-[1-9][0-9]*$" (include "granary.name" .) }}
 {{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
 {{- if and (regexMatch $ordinal .metadata.name) (not .metadata.deletionTimestamp) }}
 {{- $count = max $count (splitList "-" .metadata.name | last | atoi | add1) }}
 {{- end }}
 {{- end }}
+{{- else if not $guard }}
+{{- $count = max $count $live.spec.replicas }}
+{{- else if not (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" $guard) }}
+{{- $count = max $count $live.spec.replicas }}
 {{- end }}
-{{- $orphans := and (not $live) (gt (int $count) 0) }}
-{{- if not (include "granary.isCluster" .) }}1
-{{- else if or $orphans (and $live (not (dig "metadata" "annotations" "granary.io/scaled-by" "" $live))) }}
-{{- max $count (include "granary.pods" .) }}
-{{- end }}
+{{- $count }}
 {{- end }}
 
 {{/* Takes a list of the context and further labels. No label has a version, which would restart the pods with each new chart. */}}

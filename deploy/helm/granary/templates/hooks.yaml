@@ -1,6 +1,6 @@
 {{- /*
-The Job NAME-pre runs before Helm changes anything. It refuses what cannot work, and empties the pods that will be removed. The Job
-NAME-post scales the StatefulSet, restarts outdated pods, and gives new pods their roles and slots.
+The Job NAME-pre runs before Helm changes anything. It refuses what cannot work, and empties and removes the surplus pods. The Job
+NAME-post removes those that the manifest has kept, restarts outdated pods, and gives new pods their roles and slots.
 
 Both compare the values with the live cluster, never with an earlier revision. So an installation, an adoption, an upgrade, a rollback
 and a retry are the same operation. Argo CD needs that, because it cannot tell them apart. It runs NAME-post during the sync, because a
@@ -18,17 +18,15 @@ PostSync hook would wait for the pods that this Job creates or repairs.
 
 {{- /* A Job outlives Helm's timeout, and could migrate slots into the pods that a rollback removes. */}}
 {{- $pre := print $rollout " --prepare --cancel-job " $name "-post" }}
+{{- $post := $rollout }}
 {{- if include "granary.isCluster" . }}
-{{- $pre = print $pre " --memory " .Values.memory }}
-{{- end }}
-{{- if not (include "granary.declaredReplicas" .) }}
-{{- $pre = print $pre " --scale" }}
+{{- $pre = print $pre " --memory " .Values.memory " --scale " (include "granary.replicas" .) }}
+{{- $post = print $post " --scale " (include "granary.pods" .) }}
 {{- end }}
 {{- range $annotation, $value := include "granary.fixed" . | fromYaml }}
 {{- $pre = print $pre " \\\n  --require " $annotation "=" $value }}
 {{- end }}
 
-{{- $post := print $rollout (include "granary.isCluster" . | empty | ternary "" " --scale") }}
 {{- /* The directive alone cannot weaken the promise of a running cluster. */}}
 {{- with include "granary.promise" . }}
 {{- $post = print $post "\ngranary promise " $name ":6379 " . " " $timeout }}

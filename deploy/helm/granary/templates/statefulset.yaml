@@ -1,9 +1,8 @@
 {{- $name := include "granary.name" . }}
 {{- $isCluster := include "granary.isCluster" . }}
-{{- $replicas := include "granary.declaredReplicas" . }}
 {{- $annotations := include "granary.fixed" . | fromYaml }}
-{{- if not $replicas }}
-{{- $_ := set $annotations "granary.io/scaled-by" (print $name "-post") }}
+{{- with include "granary.scaleGuard" . }}
+{{- $_ := set $annotations "granary.io/scale-guard" . }}
 {{- end }}
 {{- /* The selector is immutable, and had no instance label before 0.7.0. */}}
 {{- $selector := include "granary.live" . | fromJson | dig "spec" "selector" "matchLabels" dict }}
@@ -17,9 +16,7 @@ metadata:
     {{- merge $annotations .Values.annotations | toYaml | nindent 4 }}
 spec:
   serviceName: {{ $name }}-nodes
-  {{- with $replicas }}
-  replicas: {{ . }}
-  {{- end }}
+  replicas: {{ include "granary.replicas" . }}
   # The cluster bootstraps only once all pods are running.
   podManagementPolicy: Parallel
   # A rolling update would terminate a pod even if the other pod of its shard is down. The rollout evicts the pods instead.

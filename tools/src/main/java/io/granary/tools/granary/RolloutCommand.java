@@ -56,10 +56,10 @@ final class RolloutCommand implements Callable<Integer> {
             description = "with --prepare, first delete this Job, which may still run an earlier rollout; needs get and delete on it")
     private @Nullable String earlierJob;
 
-    @Option(names = "--scale",
-            description = "set the number of pods from --shards and --replicas, after the surplus pods have left the cluster; needs patch "
-                    + "on the StatefulSet. With --prepare, only make sure that a manifest without replicas removes no pod")
-    private boolean scale;
+    @Option(names = "--scale", paramLabel = "PODS",
+            description = "set the number of pods, after the surplus pods have left the cluster; needs patch on the StatefulSet. With "
+                    + "--prepare, only lower it")
+    private @Nullable Integer pods;
 
     @Option(names = "--check-config", description = "first read the new configuration from the standard input, and refuse an invalid one")
     private boolean checkConfig;
@@ -86,19 +86,31 @@ final class RolloutCommand implements Callable<Integer> {
         Usage.require(options.spec(), !options.nodeGiven(), "the StatefulSet names the nodes; use --node-port for their port");
         Usage.require(options.spec(), port >= 1 && port <= 65_535, "--node-port must be in 1..65535");
         Shape shape = shapeOptions.given() ? shapeOptions.shape(options.spec()) : null;
-        Usage.require(options.spec(), !scale || shape != null, "--scale needs --shards and --replicas");
+        Usage.require(options.spec(), pods == null || (shape != null && pods >= shape.dataNodes()),
+                "--scale needs --shards and --replicas, and a pod for each of their nodes");
         long limitBytes = memory == null ? 0 : bytes(memory);
         if (checkConfig) {
             checkConfiguration();
         }
         Map<String, Object> facts = new LinkedHashMap<>(Map.of("ok", true));
         try (KubernetesApi api = new KubernetesApi(URI.create("https://" + apiServer()), account, options::deadline)) {
-            if (scale && !prepare && shape != null) {
-                scale(api, shape);
-            }
-            List<Address> members = prepare ? prepare(api, shape, limitBytes) : restart(api, facts);
-            if (shape != null && !members.isEmpty()) {
-                facts.putAll(reshape(api, members, shape));
+            if (prepare) {
+                facts.putAll(drain(api, prepare(api, shape, limitBytes), shape));
+                if (pods != null) {
+                    scale(api, Math.min(pods, api.replicas(name)));
+                }
+            } else {
+                if (pods != null) {
+                    // the Job that prepares a scale-in may have been skipped
+                    if (pods < api.replicas(name)) {
+                        drain(api, Preparation.of(api, name, Map.of(), port, options::access, options.deadline()).orElse(null), shape);
+                    }
+                    scale(api, pods);
+                }
+                List<Address> members = restart(api, facts);
+                if (shape != null && !members.isEmpty()) {
+                    facts.putAll(reshape(api, members, shape));
+                }
             }
         }
         options.screen().say(options.screen().good(prepare ? "The StatefulSet may change" : "All pods are up to date and ready"));
@@ -122,40 +134,38 @@ final class RolloutCommand implements Callable<Integer> {
         return facts;
     }
 
-    /** The Job that prepares a scale-in may have been skipped. So this Job drains the surplus pods, too, before it removes them. */
-    private void scale(KubernetesApi api, Shape shape) throws IOException {
-        int before = api.replicas(name);
-        if (before > shape.dataNodes()) {
-            Optional<Preparation> preparation = Preparation.of(api, name, Map.of(), port, options::access, options.deadline());
-            Optional<List<Address>> remaining = preparation.isEmpty() ? Optional.empty() : preparation.get().remaining(shape.dataNodes());
-            if (remaining.isPresent()) {
-                reshape(api, remaining.get(), shape);
-            }
+    /** Removes the nodes of the surplus pods from the cluster. */
+    private Map<String, Object> drain(KubernetesApi api, @Nullable Preparation running, @Nullable Shape shape) throws IOException {
+        if (running == null || shape == null) {
+            return Map.of();
         }
-        if (before != shape.dataNodes()) {
-            options.screen().sayAlways("Scaling the StatefulSet from " + before + " to " + shape.dataNodes() + " pods");
-            api.scale(name, shape.dataNodes());
-        }
+        Optional<List<Address>> remaining = running.remaining(shape.dataNodes());
+        return remaining.isEmpty() ? Map.of() : reshape(api, remaining.get(), shape);
     }
 
-    /** Returns the members to which the cluster has to shrink; none if no member leaves. */
-    private List<Address> prepare(KubernetesApi api, @Nullable Shape shape, long limitBytes) throws IOException {
+    private void scale(KubernetesApi api, int count) throws IOException {
+        int before = api.replicas(name);
+        if (before != count) {
+            options.screen().sayAlways("Scaling the StatefulSet from " + before + " to " + count + " pods");
+        }
+        api.scale(name, count);
+    }
+
+    /** Checks the change. Returns null if the StatefulSet has no pods. */
+    private @Nullable Preparation prepare(KubernetesApi api, @Nullable Shape shape, long limitBytes) throws IOException {
         if (earlierJob != null) {
             api.cancelJob(earlierJob);
         }
-        if (scale) {
-            api.disownReplicas(name);
-        }
         Preparation preparation = Preparation.of(api, name, required, port, options::access, options.deadline()).orElse(null);
         if (preparation == null) {
-            Preparation.requireNoOrphan(api, name, shape == null || scale ? 1 : shape.dataNodes());
-            return List.of();
+            Preparation.requireNoOrphan(api, name, shape == null ? 1 : shape.dataNodes());
+            return null;
         }
         preparation.requireLogin();
         if (limitBytes > 0) {
             preparation.requireCapacity(limitBytes, shape == null ? 1 : shape.shards());
         }
-        return shape == null ? List.of() : preparation.remaining(shape.dataNodes()).orElse(List.of());
+        return preparation;
     }
 
     private List<Address> restart(KubernetesApi api, Map<String, Object> facts) throws IOException {

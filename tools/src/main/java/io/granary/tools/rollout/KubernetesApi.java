@@ -35,7 +35,6 @@ public final class KubernetesApi implements AutoCloseable {
     private static final long REPLY_BYTES_MAX = 32 << 20;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int POLL_MS = 500;
-    private static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
     private final URI server;
     private final Path account;
@@ -133,17 +132,14 @@ public final class KubernetesApi implements AutoCloseable {
         return retrying(() -> send(request("apis/apps/v1", "statefulsets/" + encoded(name)))).at("/spec/replicas").asInt();
     }
 
-    /** Sets the number of pods. The next apply may set it again without a conflict. */
+    /** Sets the number of pods, if the StatefulSet exists. */
     public void scale(String name, int replicas) throws IOException {
         retrying(() -> patchStatefulSet(name, JSON.valueToTree(Map.of("spec", Map.of("replicas", replicas)))));
         disownReplicas(name);
     }
 
-    /**
-     * Removes {@code replicas} from the records of server-side and client-side apply. Otherwise a manifest without this field would reset
-     * it to 1.
-     */
-    public void disownReplicas(String name) throws IOException {
+    /** Removes all field managers of {@code replicas}. Otherwise the next server-side apply of another number would be a conflict. */
+    private void disownReplicas(String name) throws IOException {
         retrying(() -> {
             JsonNode metadata = send(request("apis/apps/v1", "statefulsets/" + encoded(name))).path("metadata");
             ObjectNode patch = JSON.createObjectNode();
@@ -154,10 +150,6 @@ public final class KubernetesApi implements AutoCloseable {
                     fields.remove("f:spec");
                 }
                 changed.withArrayProperty("managedFields").add(manager);
-            }
-            JsonNode applied = JSON.readTree(metadata.path("annotations").path(LAST_APPLIED).asText());
-            if (applied.path("spec") instanceof ObjectNode spec && spec.remove("replicas") != null) {
-                changed.putObject("annotations").put(LAST_APPLIED, applied.toString());
             }
             return patchStatefulSet(name, patch);
         });

@@ -62,7 +62,7 @@ class ChartTest {
         StatefulSetSpec set = objects.named(StatefulSet.class, "shop-granary").getSpec();
         Configuration node = objects.configuration(folder, false);
 
-        assertThat(set.getReplicas()).as("only a Job scales a cluster").isEqualTo(pods == 1 ? Integer.valueOf(1) : null);
+        assertThat(set.getReplicas()).isEqualTo(pods);
         assertThat(node.rawValue("cluster-seed-nodes").split(",")).hasSize(pods);
         assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(voters);
         assertThat(node.rawValue("maxmemory-policy")).isEqualTo(policy);
@@ -87,6 +87,13 @@ class ChartTest {
         String custom = "--set=monitoring.podMonitor=true,monitoring.alerts=true,tls.issuerRef.name=ca";
         assertThat(render(Chart.ALL_OPTIONS, custom)).isEqualTo(render(Chart.ALL_OPTIONS, custom, "--is-upgrade"))
                 .contains("- shop-granary-0.shop-granary-nodes\n", "*.shop-granary-nodes.default.svc\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--kube-version=1.30.0-eks, true", "--kube-version=1.29.9, false", "--set=scaleGuard=false, false",
+        "--set=shape=cache, false"})
+    void aClusterGetsTheScaleGuardWhereKubernetesHasIt(String option, boolean guarded) throws IOException {
+        assertThat(render(SECRET, option).contains("ValidatingAdmissionPolicy")).isEqualTo(guarded);
     }
 
     @Test
@@ -161,7 +168,8 @@ class ChartTest {
 
     @Test
     void anOverriddenNameSelectsOnlyThePodsOfItsRelease() throws IOException {
-        assertThat(render(SECRET, "--set=fullnameOverride=redis").lines().filter(line -> line.matches(" *(selector|matchLabels): .*")))
+        assertThat(render(SECRET, "--set=fullnameOverride=redis,scaleGuard=false").lines()
+                .filter(line -> line.matches(" *(selector|matchLabels): .*")))
                 .hasSizeGreaterThan(8).allMatch(line -> line.contains("app.kubernetes.io/instance: \"shop\""));
     }
 

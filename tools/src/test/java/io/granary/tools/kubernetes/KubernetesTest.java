@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Helm changes a release while clients write, and loses no acknowledged write. A failed test keeps its directory, with all logs. */
 @Tag("soak")
@@ -35,6 +38,7 @@ class KubernetesTest {
     private static final double WELL_FILLED = 0.65;
     private static final double LIGHTLY_FILLED = 0.1;
     private static final int SECONDS_MAX = 120;
+    private static final String AS_TENANT = "--kube-as-user=tenant";
     private static final String UNSCHEDULABLE = """
             --set-json=affinity={"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": \
             [{"matchExpressions": [{"key": "missing", "operator": "Exists"}]}]}}}""";
@@ -95,22 +99,36 @@ class KubernetesTest {
     }
 
     @Test
-    void aScaleInWithoutHooksRemovesNoPod() throws IOException {
-        shop.install("shape=three-nodes");
+    void onlyTheHooksRemovePods() throws IOException {
+        shop.install("shape=three-nodes", "--server-side=false");
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
             pods.fill(LIGHTLY_FILLED);
-            pods.take("a shard is added", () -> shop.upgrade("shards=2,replicasEach=1"));
+            pods.take("a shard is added by force", () -> shop.upgrade("shards=2,replicasEach=1", "--force-replace"));
             List<SimulatedPod> four = shop.pods();
             pods.take("the hooks are skipped", () -> {
-                shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=shards=1,replicasEach=2");
-                shop.withoutHooks("rollback", "1");
+                assertGuarded(() -> shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=shards=1,replicasEach=2"));
+                assertGuarded(() -> shop.withoutHooks("rollback", "1"));
+                assertGuarded(() -> shop.withoutHooks("rollback", "1", "--force-replace"));
+                assertGuarded(() -> kubernetes.kubectl("scale", "statefulset", shop.statefulSet(), "--replicas=3"));
+                kubernetes.kubectl("scale", "statefulset", shop.statefulSet(), "--replicas=0", "--dry-run=server");
             });
+            pods.take("the StatefulSet is recreated with a smaller shape", () -> {
+                kubernetes.kubectl("delete", "statefulset", shop.statefulSet(), "--cascade=orphan");
+                assertThatIOException().isThrownBy(() -> shop.upgrade("shards=1,replicasEach=2"));
+                assertThat(kubernetes.kubelet().lastJobOutput()).contains("shop-granary-3 may have data");
+                shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=shards=1,replicasEach=2");
+            });
+            assertThat(shop.field(".spec.replicas")).isEqualTo("4");
             assertThat(shop.pods()).hasSize(4).hasSameElementsAs(four);
             pods.take("only the second hook runs", () -> runHook("post", kubernetes.helm("get", "hooks", "shop")));
             assertThat(shop.test()).contains("1 primary, 2 replicas");
             assertThat(shop.field(".spec.replicas")).isEqualTo("3");
             pods.verify();
         }
+    }
+
+    private static void assertGuarded(ThrowingCallable change) {
+        assertThatIOException().isThrownBy(change).withMessageContaining("would remove pods that may hold data");
     }
 
     /** Applies the hooks of one phase, as Argo CD does. */
@@ -123,37 +141,45 @@ class KubernetesTest {
         kubernetes.kubectl("delete", "--filename=" + file);
     }
 
-    /** With an override, new releases have another selector. */
+    /** With an override, new releases have another selector. The owner of this release has permissions only in its namespace. */
     @Test
     void aReleaseOfTheLastChartUpgradesAndScales() throws IOException {
         shop.installReleased("replicasEach=3,fullnameOverride=" + shop.statefulSet());
         String oldVersion = shop.pods().getFirst().info("server").version();
+        kubernetes.kubectl("create", "rolebinding", "tenant", "--clusterrole=cluster-admin", "--user=tenant");
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
             pods.fill(LIGHTLY_FILLED);
-            shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=image.tag=local,replicasEach=2");
-            pods.take("the upgrade and a scale-in", () -> shop.upgrade("replicasEach=2"));
+            shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=image.tag=local,replicasEach=2", AS_TENANT);
+            assertThat(shop.field(".spec.replicas")).isEqualTo("4");
+            pods.take("the upgrade and a scale-in", () -> shop.upgrade("replicasEach=2", AS_TENANT));
             assertThat(shop.pods()).hasSize(3).allSatisfy(pod -> assertThat(pod.info("server").version()).isNotEqualTo(oldVersion));
-            pods.take("a scale-out", () -> shop.upgrade("replicasEach=3"));
-            assertThat(shop.test()).contains("1 primary, 3 replicas");
+            pods.take("a scale-out, and the scale guard", () -> shop.upgrade("replicasEach=4,scaleGuard=true"));
+            assertGuarded(() -> shop.withoutHooks("rollback", "1"));
+            assertThat(shop.field(".spec.replicas")).isEqualTo("5");
             pods.verify();
         }
     }
 
     /** Argo CD renders the chart without a cluster, and applies it. The pods need not run for this. */
-    @Test
-    void appliedManifestsOfTheLastChartKeepTheirPods() throws IOException {
-        for (String apply : List.of("--server-side=false", "--server-side=true")) {
-            Path file = Files.writeString(folder.resolve("objects.yaml"), render(Chart.released(), "--no-hooks"));
-            kubernetes.kubectl("apply", apply, "--filename=" + file);
-            runHook("pre", render(Chart.DIRECTORY, "--no-hooks=false"));
-            kubernetes.kubectl("apply", apply, "--filename=" + Files.writeString(file, render(Chart.DIRECTORY, "--no-hooks")));
-            assertThat(shop.field(".spec.replicas")).as(apply).isEqualTo("3");
-            kubernetes.kubectl("delete", "--cascade=foreground", "--filename=" + file);
-        }
+    @ParameterizedTest
+    @ValueSource(strings = {"--server-side=false", "--server-side=true"})
+    void appliedManifestsKeepTheirPodsWithoutHooks(String mode) throws IOException {
+        kubernetes.kubectl("apply", mode, render(Chart.released(), "shards=2"));
+        kubernetes.kubectl("apply", mode, render(Chart.DIRECTORY, "shards=2"));
+        assertThat(shop.field(".spec.replicas")).isEqualTo("6");
+
+        // the API server loads a new policy within a second
+        await().atMost(Duration.ofSeconds(SECONDS_MAX)).untilAsserted(() -> assertGuarded(
+                () -> kubernetes.kubectl("scale", "statefulset", shop.statefulSet(), "--replicas=1", "--dry-run=server")));
+        assertGuarded(() -> kubernetes.kubectl("apply", mode, render(Chart.DIRECTORY, "shards=1")));
+        assertGuarded(() -> kubernetes.kubectl("replace", render(Chart.DIRECTORY, "shards=1")));
+        assertThat(shop.field(".spec.replicas")).isEqualTo("6");
     }
 
-    private String render(String chart, String hooks) throws IOException {
-        return kubernetes.helm("template", "shop", chart, hooks, "--set=image.tag=local,auth.existingSecret=granary", UNSCHEDULABLE);
+    /** Returns the argument that passes the objects to kubectl. */
+    private String render(String chart, String values) throws IOException {
+        return "--filename=" + Files.writeString(folder.resolve("objects.yaml"),
+                kubernetes.helm("template", "shop", chart, "--no-hooks", "--set=auth.existingSecret=granary," + values, UNSCHEDULABLE));
     }
 
     /** Helm 3 has only client-side apply, which compares with the last successful revision. */

@@ -52,6 +52,8 @@ record Manifests(List<Object> objects) {
             "v1/ConfigMap", ConfigMap.class,
             "v1/Secret", Secret.class,
             "v1/Service", Service.class,
+            "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy", JsonNode.class,
+            "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicyBinding", JsonNode.class,
             "apps/v1/StatefulSet", StatefulSet.class,
             "batch/v1/Job", Job.class,
             "batch/v1/CronJob", CronJob.class,

@@ -40,11 +40,9 @@ record Release(Kubernetes kubernetes, String name) {
         assertDone();
     }
 
-    /** Runs a Helm command without hooks, and requires that the StatefulSet keeps its number of pods. */
+    /** Runs a Helm command without hooks. */
     void withoutHooks(String command, String... arguments) throws IOException {
-        String before = field(".spec.replicas");
         kubernetes.helm(Stream.concat(Stream.of(command, name, "--no-hooks"), Stream.of(arguments)).toArray(String[]::new));
-        assertThat(field(".spec.replicas")).isEqualTo(before);
     }
 
     /** A field of the StatefulSet. */

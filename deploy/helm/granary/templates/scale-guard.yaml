@@ -1,0 +1,44 @@
+{{- /*
+Only the chart's Jobs may lower the number of pods, because they migrate the data first. The API server enforces this for every tool, also
+for a stored or replaced manifest. A scale to zero stops the cluster as a whole, and is allowed.
+*/}}
+{{- define "granary.scaleGuardMetadata" -}}
+metadata:
+  name: {{ include "granary.scaleGuard" . }}
+  {{- include "granary.labels" (list .) | nindent 2 }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
+{{- end }}
+{{- with include "granary.scaleGuard" . }}
+{{- $name := include "granary.name" $ -}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "granary.scaleGuardMetadata" $ }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: {{ quote $.Release.Namespace }}}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [statefulsets, statefulsets/scale]
+        resourceNames: [{{ $name }}]
+        operations: [UPDATE]
+  validations:
+    # A Scale object omits a zero.
+    - expression: >-
+        object.spec.?replicas.orValue(0) == 0
+        || object.spec.replicas >= oldObject.spec.?replicas.orValue(0)
+        || request.userInfo.username == 'system:serviceaccount:{{ $.Release.Namespace }}:{{ $name }}-hooks'
+      message: >-
+        this would remove pods that may hold data. Change the values shards and replicasEach, and upgrade or sync with the hooks,
+        which migrate the data first
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "granary.scaleGuardMetadata" $ }}
+spec:
+  policyName: {{ . }}
+  validationActions: [Deny]
+{{- end }}
