@@ -74,7 +74,14 @@ public final class Joining {
 
     private void introduce() throws IOException {
         NodeReport member = survey.primaries().getFirst();
-        links.require(newcomer, Formation.meet(survey.addressOf(member), member.self().busPort()));
+        try {
+            links.require(newcomer, Formation.meet(survey.addressOf(member), member.self().busPort()));
+        } catch (IOException failure) {
+            // the node loads its files, or has joined by itself and receives a full sync
+            if (!(failure.getCause() instanceof ErrorReply refused && refused.is("LOADING"))) {
+                throw failure;
+            }
+        }
     }
 
     /** Whether all reachable nodes know each other. Members that are down do not count, because no node can be introduced to them. */

@@ -54,8 +54,7 @@ final class PodNodes {
 
     /** An abandoned scale-in leaves pods outside the cluster, which never become ready. Returns whether this added the pod. */
     boolean readmit(Pod pod, long timeoutMs) throws IOException {
-        // a node that loads its old files refuses CLUSTER MEET
-        if (pod.terminating() || !is(pod, node -> node.isOutsider() && node.info().number("loading") != 1)) {
+        if (pod.terminating() || !is(pod, NodeReport::isOutsider)) {
             return false;
         }
         Survey cluster = cluster();
