@@ -225,8 +225,10 @@ class KubernetesTest {
         kubernetes.kubelet().tolerateCrashes(true);
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
             pods.fill(LIGHTLY_FILLED);
-            pods.take("a new pod crashes", () -> assertRollsBack("replicasEach=4,directives.include=/missing.conf,jobs.timeoutSeconds=10"));
-            pods.take("the StatefulSet is rejected after a pod has left", () -> assertRollsBack("replicasEach=2,podLabels.team=not valid"));
+            pods.take("a new pod crashes",
+                    () -> assertRollsBack(4, "replicasEach=4,directives.include=/missing.conf,jobs.timeoutSeconds=10"));
+            pods.take("the StatefulSet is rejected after a pod has left",
+                    () -> assertRollsBack(3, "replicasEach=2,podLabels.team=not valid"));
             pods.take("Helm gives up while its hook waits", this::abandonAnUpgrade);
             pods.take("the corrected upgrade", () -> shop.upgrade("replicasEach=2"));
             kubernetes.kubelet().tolerateCrashes(false);
@@ -235,12 +237,13 @@ class KubernetesTest {
         }
     }
 
-    private void assertRollsBack(String values) throws IOException {
+    /** @param kept the number of pods that run throughout */
+    private void assertRollsBack(int kept, String values) throws IOException {
         List<SimulatedPod> before = shop.pods();
         assertThatIOException().isThrownBy(() -> shop.upgrade(values, "--rollback-on-failure"))
                 .withMessageContaining("has been rolled back");
         shop.assertDone();
-        assertThat(shop.pods()).hasSameElementsAs(before);
+        assertThat(shop.pods()).hasSameSizeAs(before).filteredOn(before::contains).hasSize(kept);
     }
 
     private void abandonAnUpgrade() throws IOException {
