@@ -65,7 +65,7 @@ final class Demands {
     /** By their declared names, which {@code rename-command} does not change. */
     private final Map<String, Command<NodeCall>> reads = new HashMap<>();
     private final @Nullable Demand[] byIndex;
-    private final boolean[] alone;
+    private final boolean[] perCommand;
     private final boolean[] expiring;
 
     Demands(CommandTable<NodeCall> table) {
@@ -74,14 +74,14 @@ final class Demands {
         declareSets();
         declareOthers();
         byIndex = new Demand[table.size()];
-        alone = new boolean[table.size()];
+        perCommand = new boolean[table.size()];
         expiring = new boolean[table.size()];
         Demand ofRead = new Demand(Kind.READ, Forecast::readItself);
         for (Command<NodeCall> command : table.all()) {
             Demand demand = declared.getOrDefault(command.name(), isPlainRead(command) && returnsData(command) ? ofRead : null);
             byIndex[command.index()] = demand;
             expiring[command.index()] = EXPIRING.contains(command.name());
-            alone[command.index()] = expiring[command.index()]
+            perCommand[command.index()] = expiring[command.index()]
                     || (demand != null && (demand.kind() == Kind.CHANGE || demand.kind() == Kind.MOVE));
             if (isPlainRead(command)) {
                 reads.put(command.name(), command);
@@ -183,8 +183,8 @@ final class Demands {
                 && (request.count() == 3 || !(request.is(3, "XX") || request.is(3, "GT")));
     }
 
-    boolean isForecastAlone(Command<?> command) {
-        return alone[command.index()];
+    boolean isForecastPerCommand(Command<?> command) {
+        return perCommand[command.index()];
     }
 
     /** Whether a command changes nothing at all. Searches update indexes and cursors, and a t-digest merges its buffer when it is read. */
@@ -197,7 +197,7 @@ final class Demands {
         return command.keySpecs().list().stream().anyMatch(key -> (key.flags() & KeyFlag.ACCESS.bit()) != 0);
     }
 
-    /** Whether a request may add data in spite of {@code maxmemory}: see {@link Overdraft}. */
+    /** Whether a request may add data in spite of {@code maxmemory}: see {@link GrowthAllowance}. */
     static boolean overdraws(Command<?> command, Request request) {
         return command.is(CommandFlag.RUNS_SCRIPT) ? !command.is(CommandFlag.READONLY)
                 : command.group() == Group.STREAM && command.name().equals("XREADGROUP") && request.is(request.count() - 1, ">");

@@ -119,7 +119,7 @@ public final class UnitMemory extends AllocationGate {
 
     /** Throws the error for a write that would need too much memory. */
     void beginBody(Command<NodeCall> command, boolean writes, int slot) {
-        if (writes && demands.isForecastAlone(command) && applies()) {
+        if (writes && demands.isForecastPerCommand(command) && applies()) {
             admitWrite(command, slot);
         }
         interruptible = !writes;

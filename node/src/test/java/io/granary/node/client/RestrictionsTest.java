@@ -13,8 +13,12 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,5 +111,13 @@ class RestrictionsTest {
         // no request takes the fast path then
         restrictions.set(Restriction.TEST_RULES, true);
         assertThat(client.send("GET b\r\n")).matches("(\\$-1|-LOADING .*|-MASTERDOWN .*)\r\n");
+    }
+
+    @Test
+    void theArchitecturePageShowsTheTable() throws IOException {
+        String page = Files.readString(Path.of("../ARCHITECTURE.md"));
+        assertThat(Pattern.compile("^\\| `([A-Z_]{4,})` \\|", Pattern.MULTILINE).matcher(page.substring(
+                page.indexOf("## Reasons to wait or refuse"), page.indexOf("## Threads and locks"))).results()
+                .map(row -> Restriction.valueOf(row.group(1)))).containsExactlyElementsOf(Restriction.TABLE);
     }
 }
