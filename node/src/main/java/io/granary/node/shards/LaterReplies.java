@@ -1,7 +1,5 @@
 package io.granary.node.shards;
 
-import static org.awaitility.Awaitility.await;
-
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.Suspension;

@@ -1,7 +1,5 @@
 package io.granary.node.shards;
 
-import static org.awaitility.Awaitility.await;
-
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
