@@ -1,6 +1,7 @@
 package io.granary.node.shared;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.acl.Role;
 import io.granary.node.acl.Users;
 import io.granary.node.config.Configuration;
 import io.granary.node.scripting.Functions;
@@ -163,15 +164,29 @@ public final class TravellingState {
                 throw new IOException("this site is no longer the standby");
             }
             List<SharedEntry> changes = differences(theirs.document, document);
-            if (changes.isEmpty()) {
-                return List.of();
-            }
-            if (sharing.state().adopt(document, changes)) {
-                store();
+            if (changes.isEmpty() || sharing.state().adopt(document, changes)) {
+                if (!changes.isEmpty()) {
+                    store();
+                }
+                requireEqualKeptRoles(theirs.document);
                 return changes.stream().filter(this::travels).map(SharedEntry::key).toList();
             }
         }
         throw new IOException("the users, functions and settings of this site change all the time");
+    }
+
+    /** A user of the active site would otherwise have other permissions here, and a revocation would not arrive. */
+    private void requireEqualKeptRoles(SharedDocument theirs) throws IOException {
+        for (SharedEntry user : theirs.entries(SharedKind.USER)) {
+            for (String name : Role.namesIn(String.join(" ", user.content()))) {
+                SharedEntry wanted = theirs.find(SharedKind.ROLE, name);
+                Role own = users.definedRole(name);
+                if (names.isRoleOfSite(name) && own != null && wanted != null && !wanted.content().equals(List.of(own.rules()))) {
+                    throw new IOException("the role '" + name + "' differs between the sites, and the standby keeps its version for "
+                            + "default or masteruser. Give these users another role there");
+                }
+            }
+        }
     }
 
     private void store() throws IOException {

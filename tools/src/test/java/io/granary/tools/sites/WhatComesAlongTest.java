@@ -100,6 +100,22 @@ class WhatComesAlongTest extends TwoSites {
     }
 
     @Simulated
+    void theStandbyReportsARoleThatItKeepsIfAUserOfTheActiveSiteHoldsIt() {
+        start(new Shape(1, 0), new Shape(1, 0));
+        require(atFirst(eu, "ACL", "SETROLE", "ops", "~*", "+@all"));
+        require(atFirst(eu, "ACL", "SETUSER", "bob", "on", "role=ops"));
+        require(atFirst(us, "ACL", "SETROLE", "ops", "~*", "+@all"));
+        require(atFirst(us, "ACL", "SETUSER", "default", "role=ops"));
+        pair();
+
+        require(atFirst(eu, "ACL", "SETROLE", "ops", "-set"));
+        soon(() -> assertThat(us.ask("PROBLEMS")).contains("role 'ops' differs"));
+        require(atFirst(us, "ACL", "SETUSER", "default", "resetroles"));
+        soon(() -> assertThat(atFirst(us, "ACL", "DRYRUN", "bob", "SET", "key", "value")).contains("no permissions"));
+        soon(() -> assertThat(us.ask("PROBLEMS")).doesNotContain("role 'ops'"));
+    }
+
+    @Simulated
     void theStandbyAnswersSearches() {
         start(new Shape(1, 0), new Shape(2, 0));
         require(atFirst(eu, "FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "name", "TEXT"));
