@@ -27,7 +27,9 @@ class VocabularyTest {
      */
     private static final List<String> COVERED = List.of(
             "gossip/src/main/java",
+            "node/src/main/java/io/granary/node/client",
             "node/src/main/java/io/granary/node/cluster",
+            "node/src/main/java/io/granary/node/dispatch",
             "node/src/main/java/io/granary/node/features/following",
             "node/src/main/java/io/granary/node/replication");
 
@@ -46,6 +48,9 @@ class VocabularyTest {
             Map.entry("rehearsal", "warm-up or dry run"),
             Map.entry("room", "capacity, free memory or disk space"),
             Map.entry("whoever", "the name of a role"));
+
+    /** Marks a line with a reply that programs may match. */
+    private static final String RELEASED_TEXT = "// released text";
 
     /** An identifier or word that is no member after a dot, or after the colons of a method reference. */
     private static final Pattern NAME = Pattern.compile("(?<![\\w.#]|::)[A-Za-z]\\w*");
@@ -89,7 +94,8 @@ class VocabularyTest {
         List<String> findings = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {
             int number = i + 1;
-            NAME.matcher(lines.get(i)).results().map(MatchResult::group).filter(name -> !imported.contains(name))
+            String line = lines.get(i).endsWith(RELEASED_TEXT) ? "" : lines.get(i);
+            NAME.matcher(line).results().map(MatchResult::group).filter(name -> !imported.contains(name))
                     .flatMap(name -> WORD.matcher(name).results()).map(word -> word.group().toLowerCase(Locale.ROOT))
                     .filter(USUAL_TERMS::containsKey)
                     .forEach(word -> findings.add(number + ": replace '" + word + "' with " + USUAL_TERMS.get(word)));

@@ -9,7 +9,7 @@ import io.granary.node.process.Server;
 import io.granary.node.process.ServerProcess;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.rehearsal.Rehearsal;
+import io.granary.node.warmup.WarmUp;
 import java.security.Security;
 
 /** The command {@code granary-server}. */
@@ -32,7 +32,7 @@ public final class Main {
         try {
             MemorySize.requireRoomForProcess(configuration);
             Node node = new Node(configuration, log, Surroundings.MACHINE.with(new ProcessMemory()), shutdown);
-            return configuration.flag("rehearsal").value() ? new RehearsingNode(node, Rehearsal.Length.USUAL) : node;
+            return configuration.flag("rehearsal").value() ? new WarmingNode(node, WarmUp.Length.DEFAULT) : node;
         } catch (BadValueException | IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }

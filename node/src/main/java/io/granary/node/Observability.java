@@ -114,7 +114,7 @@ final class Observability {
         CommandSections commands =
                 new CommandSections(() -> table, statistics, configuration.text("latency-tracking-info-percentiles"));
         return List.of(
-                new ServerSection(facts, server, configuration, base.clock(), ending::waitsForMs, base.condition()::rehearsing),
+                new ServerSection(facts, server, configuration, base.clock(), ending::waitsForMs, base.condition()::warmingUp),
                 new ClientsSection(
                         clients.registry(), base.condition(), configuration.number("maxclients"), clients.tracking(),
                         this::clusterLinks, keyspace.stats()),

@@ -53,14 +53,14 @@ record Roles(Succession succession, DiskWatch diskWatch, PrimarySpread spread) {
 
     /**
      * A failover ends the slot moves of a primary. A replica that is not in sync would make its primary pause the writes in vain, and one
-     * that still rehearses would be slow.
+     * that still warms up would be slow.
      */
     private static boolean isReady(Parts node) {
         Replication replication = node.copies().replication();
         if (!replication.isReplica()) {
             return !node.moves().migrations().isUrgent();
         }
-        return replication.state().connected() && !node.base().condition().rehearsing()
+        return replication.state().connected() && !node.base().condition().warmingUp()
                 && (!replication.knowsInSyncSet() || replication.isInSyncSet());
     }
 

@@ -188,7 +188,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     @Override
     public @Nullable ByteBuf roomForRead() {
-        return input == null ? null : input.room();
+        return input == null ? null : input.readTarget();
     }
 
     /**

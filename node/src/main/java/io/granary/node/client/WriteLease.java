@@ -278,8 +278,8 @@ public final class WriteLease {
     }
 
     /** Refuses all waiting clients if the first of them has waited longer than the given time. Called regularly. */
-    public void tick(long patienceNanos) {
-        if (hasWaited(patienceNanos)) {
+    public void tick(long timeoutNanos) {
+        if (hasWaited(timeoutNanos)) {
             abandoned = true;
             wakeAll();
             onLoss.run();
@@ -287,14 +287,14 @@ public final class WriteLease {
     }
 
     /** Sets the listener for a lost lease or a timed-out wait. */
-    void onLoss(Runnable told) {
-        onLoss = told;
+    void onLoss(Runnable listener) {
+        onLoss = listener;
     }
 
-    private synchronized boolean hasWaited(long patienceNanos) {
+    private synchronized boolean hasWaited(long timeoutNanos) {
         // A client that has sent QUIT still waits for its replies.
         waiting.removeIf(each -> !each.channel().isActive());
-        return !waiting.isEmpty() && clock.nanos() - waitingSinceNanos > patienceNanos;
+        return !waiting.isEmpty() && clock.nanos() - waitingSinceNanos > timeoutNanos;
     }
 
     private synchronized void wakeAll() {

@@ -21,7 +21,7 @@ public final class NodeCondition {
     private final KeyMoves keyMoves = new KeyMoves();
     private volatile boolean expiresActively = true;
     private volatile boolean memoryLimited;
-    private volatile BooleanSupplier rehearsing = () -> false;
+    private volatile BooleanSupplier warmingUp = () -> false;
     private volatile boolean importing;
     private volatile @Nullable CommandException unwritten;
     private volatile long diskStallMs;
@@ -79,13 +79,13 @@ public final class NodeCondition {
         return restrictions.isActive(Restriction.LOADING);
     }
 
-    /** Whether the rehearsal has not ended. The node serves clients, but planned changes should not bring it more. */
-    public boolean rehearsing() {
-        return rehearsing.getAsBoolean();
+    /** Whether the JIT warm-up has not ended. The node serves clients, but planned changes should not bring it more. */
+    public boolean warmingUp() {
+        return warmingUp.getAsBoolean();
     }
 
-    public void rehearsingWhile(BooleanSupplier underWay) {
-        rehearsing = underWay;
+    public void warmingUpWhile(BooleanSupplier running) {
+        warmingUp = running;
     }
 
     /** Whether this node has just joined its cluster, and does not know the users, functions and settings there yet. */

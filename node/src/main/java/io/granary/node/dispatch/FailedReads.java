@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the corrupt value that has caused a fault in a command that only reads, or has only read so far. */
 final class FailedReads {
-    private static final String UNKNOWN_KEY = "the value of one of the keys is damaged";
+    private static final String UNKNOWN_KEY = "the value of one of the keys is damaged"; // released text
 
     private FailedReads() {}
 

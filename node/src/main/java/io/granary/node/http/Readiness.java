@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /**
  * Checks whether clients can use the node: it has loaded its data, its cluster is up, a replica is in sync with its primary, and no other
  * site has replaced its data. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve
- * its slots. For the same reason, a primary with slots or without a cluster is ready during its rehearsal.
+ * its slots. For the same reason, a primary with slots or without a cluster is ready during its JIT warm-up.
  */
 public final class Readiness {
 
@@ -61,7 +61,7 @@ public final class Readiness {
         if (cluster != null && choosesRole.getAsBoolean()) {
             return "choosing its role in the cluster" + (cluster.voters().list().isNamed() ? ", or getting its vote" : "");
         }
-        return condition.rehearsing() ? "rehearsing" : "";
+        return condition.warmingUp() ? "rehearsing" : "";
     }
 
     private static boolean makesUnready(Problem problem) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.Node;
-import io.granary.node.Rehearsing;
 import io.granary.node.Surroundings;
+import io.granary.node.WarmUpState;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
@@ -97,7 +97,7 @@ public class JvmServer extends JvmMachine implements AutoCloseable {
     }
 
     public void rehearsing(boolean on) {
-        Rehearsing.set(running().node, on);
+        WarmUpState.set(running().node, on);
     }
 
     /** Whether the running node would end its process because of an internal fault. */

@@ -3,7 +3,7 @@ package io.granary.tools.aot;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.rehearsal.Cast;
+import io.granary.node.warmup.Workload;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.SilentReplica;
@@ -106,10 +106,10 @@ public final class AotTraining {
     private static void playLoad(int port) throws IOException {
         try (Connection connection = Connection.open(Address.local(port), ASK_TIMEOUT_MS)) {
             if (!Deadline.inSeconds(SECONDS).await(() -> connection.text("INFO", "server").contains("rehearsing:0"))) {
-                throw new IOException("the rehearsal does not end");
+                throw new IOException("the JIT warm-up does not end");
             }
             playFullSocket(connection);
-            Cast.playAt(port, ROUNDS);
+            Workload.runAt(port, ROUNDS);
             connection.call("MEMORY", "PURGE");
             playReplica(connection, Address.local(port));
         }

@@ -7,9 +7,9 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.KeysRejectedException;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.Rehearsals;
 import io.granary.tools.cluster.ShardGrowth;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.WarmUps;
 import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
 import io.granary.tools.move.EarlierMigrations;
@@ -207,7 +207,7 @@ final class PlanVerb {
 
     /** Moves the slots and shows the progress. Returns the result for programs. */
     private Map<String, Object> move(Survey survey, Plan plan) throws IOException {
-        new Rehearsals(targets(survey, plan)).await(options.access(), screen::say);
+        new WarmUps(targets(survey, plan)).await(options.access(), screen::say);
         PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, census(survey, plan, Measure.KEYS));
         double seconds;
         try (ProgressLine line = new ProgressLine(screen, () -> work(run.progress()), GO_ON)) {

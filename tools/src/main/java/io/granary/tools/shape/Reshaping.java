@@ -11,10 +11,10 @@ import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.Rehearsals;
 import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.VoterSwitch;
+import io.granary.tools.cluster.WarmUps;
 import io.granary.tools.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -81,7 +81,7 @@ public final class Reshaping {
                 }
                 Step step = plan.getFirst();
                 // also keeps the cluster from recording the failovers as choices of the operator
-                Spreading.pause(roster.cluster().answering(), 2 * timeoutMs + Rehearsals.LIMIT_MS, access);
+                Spreading.pause(roster.cluster().answering(), 2 * timeoutMs + WarmUps.LIMIT_MS, access);
                 operator.begins(step, roster.all());
                 take(step, roster);
             }
@@ -135,7 +135,7 @@ public final class Reshaping {
                     yield Joining.follow(roster.node(node), roster.node(primary), links, deadline());
                 }
                 case Step.Promote(String node) -> {
-                    new Rehearsals(List.of(roster.node(node))).await(access, operator::note);
+                    new WarmUps(List.of(roster.node(node))).await(access, operator::note);
                     yield new Failover(cluster, access).run(roster.node(node), Failover.Manner.HAND_OVER, deadline()).isPresent();
                 }
                 case Step.MoveSlots(Plan plan) -> {

@@ -11,9 +11,9 @@ import io.granary.tools.cluster.Failover.Manner;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.Rehearsals;
 import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.WarmUps;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -225,12 +225,12 @@ public final class RollingUpgrade {
     /** Waits until the cluster has no problem, and its new processes are fast enough to take over. */
     private Survey readyCluster() throws IOException {
         Survey survey = soundCluster();
-        Rehearsals rehearsals = new Rehearsals(survey.answering());
-        if (rehearsals.areOver()) {
+        WarmUps warmUps = new WarmUps(survey.answering());
+        if (warmUps.haveEnded()) {
             return survey;
         }
-        Spreading.pause(survey.answering(), Rehearsals.LIMIT_MS + 2L * timeoutMs, access);
-        rehearsals.await(access, news::waiting);
+        Spreading.pause(survey.answering(), WarmUps.LIMIT_MS + 2L * timeoutMs, access);
+        warmUps.await(access, news::waiting);
         return soundCluster();
     }
 

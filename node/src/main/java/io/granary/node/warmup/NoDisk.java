@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import io.granary.persistence.disk.Disk;
 import java.io.Closeable;
@@ -10,11 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The disk of a stand-in. Like {@code /dev/null}, it accepts each change and stays empty. */
+/** The disk of a temporary node. Like {@code /dev/null}, it accepts each change and stays empty. */
 final class NoDisk implements Disk {
 
     /** No file can exist there, so code that bypasses the disk finds and leaves nothing. */
-    static final String FOLDER = "/dev/null/rehearsal";
+    static final String DIRECTORY = "/dev/null/warm-up";
 
     private static final long SPACE_BYTES = 1L << 40;
 

@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,15 +41,15 @@ class SystemLimitsTest {
         write("sys/fs/cgroup/pod/pids.current", "30");
         write(file, line);
         if (reason == null) {
-            assertThatCode(new SystemLimits(root)::requireRoom).doesNotThrowAnyException();
+            assertThatCode(new SystemLimits(root)::requireCapacity).doesNotThrowAnyException();
         } else {
-            assertThatThrownBy(new SystemLimits(root)::requireRoom).hasMessageContaining(reason);
+            assertThatThrownBy(new SystemLimits(root)::requireCapacity).hasMessageContaining(reason);
         }
     }
 
     @Test
     void aSystemWithoutTheseFilesHasNoLimits() {
-        assertThatCode(new SystemLimits(root)::requireRoom).doesNotThrowAnyException();
+        assertThatCode(new SystemLimits(root)::requireCapacity).doesNotThrowAnyException();
     }
 
     private void write(String file, String text) throws IOException {

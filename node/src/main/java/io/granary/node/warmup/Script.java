@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,12 +11,12 @@ import java.util.Objects;
 /**
  * The lines of {@code script.txt}, which explains its three parts.
  *
- * @param often has each line as many times as its weight says
+ * @param frequent has each line as many times as its weight says
  */
-record Script(List<Line> often, List<Meeting> together, List<Line> seldom) {
+record Script(List<Line> frequent, List<BlockingPair> blocking, List<Line> rare) {
 
-    /** One client waits for what another one sends. */
-    record Meeting(Line waiting, Line waking) {}
+    /** One client blocks until another one sends its requests. */
+    record BlockingPair(Line waiting, Line waking) {}
 
     static Script read() throws IOException {
         Script script = new Script(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
@@ -35,15 +35,15 @@ record Script(List<Line> often, List<Meeting> together, List<Line> seldom) {
 
     private void add(String part, String line) {
         switch (part) {
-            case "[often]" -> {
+            case "[frequent]" -> {
                 int space = line.indexOf(' ');
-                often.addAll(Collections.nCopies(Integer.parseInt(line, 0, space, 10), new Line(line.substring(space))));
+                frequent.addAll(Collections.nCopies(Integer.parseInt(line, 0, space, 10), new Line(line.substring(space))));
             }
-            case "[together]" -> {
+            case "[blocking]" -> {
                 int bar = line.indexOf('|');
-                together.add(new Meeting(new Line(line.substring(0, bar)), new Line(line.substring(bar + 1))));
+                blocking.add(new BlockingPair(new Line(line.substring(0, bar)), new Line(line.substring(bar + 1))));
             }
-            case "[seldom]" -> seldom.add(new Line(line));
+            case "[rare]" -> rare.add(new Line(line));
             default -> throw new IllegalStateException("the script has no part " + part);
         }
     }

@@ -8,18 +8,18 @@ import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.rehearsal.Rehearsal;
 import io.granary.node.tls.NodeTls;
+import io.granary.node.warmup.WarmUp;
 import io.granary.persistence.disk.Disk;
 
-/** The node of a process, which rehearses after its start. */
-final class RehearsingNode implements Server, Rehearsal.Subject {
+/** The node of a process, which warms up the JIT compiler after its start. */
+final class WarmingNode implements Server, WarmUp.RealNode {
 
     private final Node node;
-    private final Rehearsal.Length length;
+    private final WarmUp.Length length;
     private final Foundation base;
 
-    RehearsingNode(Node node, Rehearsal.Length length) {
+    WarmingNode(Node node, WarmUp.Length length) {
         this.node = node;
         this.length = length;
         base = node.base();
@@ -27,12 +27,12 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
 
     @Override
     public void start(Runnable listening) throws StartFailure {
-        base.condition().rehearsingWhile(() -> true);
+        base.condition().warmingUpWhile(() -> true);
         node.start(listening);
-        Rehearsal rehearsal = new Rehearsal(this, length, base.clock(), base.log());
-        base.condition().rehearsingWhile(rehearsal::isUnderWay);
-        // the threads of the stand-ins inherit the priority
-        base.threads().with(ThreadPriority.BACKGROUND).start("rehearsal", rehearsal);
+        WarmUp warmUp = new WarmUp(this, length, base.clock(), base.log());
+        base.condition().warmingUpWhile(warmUp::isRunning);
+        // the threads of the temporary nodes inherit the priority
+        base.threads().with(ThreadPriority.BACKGROUND).start("warm-up", warmUp);
     }
 
     @Override
@@ -50,7 +50,7 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
         return node.applicationCommands();
     }
 
-    /** The stand-ins have nothing to finish. They end with the process. */
+    /** The temporary nodes have nothing to finish. They end with the process. */
     @Override
     public void stop() {
         node.stop();
@@ -67,8 +67,8 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
     }
 
     @Override
-    public Server standIn(Configuration configuration, Disk disk) {
-        return new Node(configuration, NodeLog.ofFaults("Rehearsal"), base.surroundings().with(disk), new Shutdown());
+    public Server newTemporaryNode(Configuration configuration, Disk disk) {
+        return new Node(configuration, NodeLog.ofFaults("JIT warm-up"), base.surroundings().with(disk), new Shutdown());
     }
 
     @Override
@@ -87,7 +87,7 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
     }
 
     @Override
-    public boolean hasRoom(long bytes) {
+    public boolean hasFreeMemory(long bytes) {
         return base.condition().budget().tryReclaim(bytes);
     }
 }

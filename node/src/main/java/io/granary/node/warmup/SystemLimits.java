@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,12 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The limits of Linux under which stand-ins would take what the real node needs. The rehearsal must not find them by trying: if the JVM
+ * The limits of Linux under which the temporary nodes would take what the real node needs. The warm-up must not probe them: if the JVM
  * gets no memory or no thread for the real node at that moment, the process ends.
  */
 final class SystemLimits {
 
-    /** The threads of both stand-ins, and as many that stay free. */
+    /** The threads of both temporary nodes, and as many that stay free. */
     private static final int THREADS = 64;
     private static final long NO_LIMIT = Long.MAX_VALUE;
     private static final int STRICT_OVERCOMMIT = 2;
@@ -23,14 +23,14 @@ final class SystemLimits {
     private final Path proc;
     private final Path groups;
 
-    /** @param root the folder with proc and sys */
+    /** @param root the directory with proc and sys */
     SystemLimits(Path root) {
         proc = root.resolve("proc");
         groups = root.resolve("sys/fs/cgroup");
     }
 
-    /** Throws the reason if the stand-ins must not start. */
-    void requireRoom() throws IOException {
+    /** Throws the reason if the temporary nodes must not start. */
+    void requireCapacity() throws IOException {
         // Regions and stacks are large, but nearly unused. The region of the real node has already taken most of such a limit.
         if (limit("Max data size") != NO_LIMIT || limit("Max address space") != NO_LIMIT
                 || number(proc.resolve("sys/vm/overcommit_memory"), "^", 0) == STRICT_OVERCOMMIT) {

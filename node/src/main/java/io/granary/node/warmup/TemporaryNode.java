@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.config.StandalonePorts;
@@ -18,12 +18,12 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in this process that serves the rehearsal. It has those settings of the real node that decide which code a request runs. Its ports
+ * A node in this process that serves the warm-up. It has those settings of the real node that decide which code a request runs. Its ports
  * are on the loopback interface, and each of them demands a secret that never leaves the process's own connections.
  */
-final class StandIn implements Closeable {
+final class TemporaryNode implements Closeable {
 
-    private static final List<String> AS_THE_REAL_NODE = List.of(
+    private static final List<String> INHERITED = List.of(
             "cluster-enabled", "cluster-promise", "cluster-write-quorum", "cluster-linearizable-reads", "cluster-replica-exclusion",
             "cluster-keyspace-events", "notify-keyspace-events", "appendonly", "appendfsync", "maxmemory-policy", "io-transport",
             "latency-monitor-threshold", "slowlog-log-slower-than", "compression");
@@ -31,7 +31,7 @@ final class StandIn implements Closeable {
     private static final List<String> TLS_TEXTS = List.of("tls-key-file-pass", "tls-protocols", "tls-ciphers", "tls-ciphersuites");
 
     /** The script needs a tenth of this. */
-    static final String ROOMY = "64mb";
+    static final String MAXMEMORY = "64mb";
 
     private final @Nullable NodeTls tls;
     private final String secret;
@@ -40,7 +40,7 @@ final class StandIn implements Closeable {
     private final int standalonePort;
     private final Server server;
     private int tlsPort;
-    private @Nullable Actor operator;
+    private @Nullable WorkloadClient admin;
 
     /**
      * Starts the node.
@@ -48,7 +48,8 @@ final class StandIn implements Closeable {
      * @param own the configuration of the real node
      * @param tls that of the real node; without it, all clients use plain connections
      */
-    StandIn(Configuration own, @Nullable NodeTls tls, String secret, BiFunction<Configuration, Disk, Server> nodes) throws IOException {
+    TemporaryNode(Configuration own, @Nullable NodeTls tls, String secret, BiFunction<Configuration, Disk, Server> nodes)
+            throws IOException {
         this.tls = tls;
         this.secret = secret;
         try (ServerSocket plain = anyPort(); ServerSocket bus = anyPort(); ServerSocket standalone = anyPort();
@@ -73,22 +74,22 @@ final class StandIn implements Closeable {
     }
 
     private static ServerSocket anyPort() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getByName(Actor.HOST));
+        return new ServerSocket(0, 1, InetAddress.getByName(WorkloadClient.HOST));
     }
 
     private Configuration configuration(Configuration own) throws IOException {
         List<String> words = new ArrayList<>(List.of(
-                "--bind", Actor.HOST, "--port", Integer.toString(port), "--cluster-port", Integer.toString(busPort),
+                "--bind", WorkloadClient.HOST, "--port", Integer.toString(port), "--cluster-port", Integer.toString(busPort),
                 "--standalone-port", Integer.toString(standalonePort), "--tls-port", Integer.toString(tlsPort), "--tls-auth-clients", "no",
                 "--requirepass", secret, "--masterauth", secret, "--cluster-bus-secret", secret,
                 "--io-threads", Long.toString(Math.min(2, own.number("io-threads").value())),
-                "--maxmemory", own.number("maxmemory").value() == 0 ? "0" : ROOMY, "--repl-backlog-size", "1mb", "--disable-thp", "yes",
+                "--maxmemory", own.number("maxmemory").value() == 0 ? "0" : MAXMEMORY, "--repl-backlog-size", "1mb", "--disable-thp", "yes",
                 "--save", "", "--repl-diskless-sync-delay", "0", "--undo-flush-seconds", "0",
                 // the collector would copy 9 MB of histograms while real clients wait; the AOT cache has the profile of their code
                 "--latency-tracking", "no"));
-        for (String name : AS_THE_REAL_NODE) {
+        for (String name : INHERITED) {
             String value = Objects.requireNonNull(own.rawValue(name), name);
-            // the stand-ins have no zones
+            // temporary nodes have no zones
             words.addAll(List.of("--" + name, !value.equals("zones") ? value : name.equals("cluster-promise") ? "on" : "majority"));
         }
         for (String name : TLS_FILES) {
@@ -96,7 +97,7 @@ final class StandIn implements Closeable {
             words.addAll(List.of("--" + name, file == null ? "" : file.toAbsolutePath().toString()));
         }
         Configuration configuration = Configuration.of(words.toArray(String[]::new));
-        configuration.note("dir", NoDisk.FOLDER);
+        configuration.note("dir", NoDisk.DIRECTORY);
         for (String name : TLS_TEXTS) {
             configuration.note(name, own.text(name).raw());
         }
@@ -112,32 +113,32 @@ final class StandIn implements Closeable {
     }
 
     /** Client 0 needs no slow handshake. Client 1 uses the standalone server, and others use TLS, if the real node has such ports. */
-    Actor open(int client) throws IOException {
+    WorkloadClient open(int client) throws IOException {
         if (client == 1 && standalonePort != 0) {
-            return new Actor(standalonePort, secret, null);
+            return new WorkloadClient(standalonePort, secret, null);
         }
         if (client > 0 && tlsPort != 0) {
             try {
-                return new Actor(tlsPort, secret, tls);
+                return new WorkloadClient(tlsPort, secret, tls);
             } catch (IOException _) {
                 // a node that dials no other one need not trust its own certificate
                 tlsPort = 0;
             }
         }
-        return new Actor(port, secret, null);
+        return new WorkloadClient(port, secret, null);
     }
 
-    /** Sends a request of plain words. */
+    /** Sends an inline command. */
     String ask(String request) throws IOException {
-        if (operator == null) {
-            operator = new Actor(port, secret, null);
-            operator.ask("PING");
+        if (admin == null) {
+            admin = new WorkloadClient(port, secret, null);
+            admin.ask("PING");
         }
-        return operator.ask(request);
+        return admin.ask(request);
     }
 
     /** As {@link #ask}, for a request that must succeed. */
-    void order(String request) throws IOException {
+    void require(String request) throws IOException {
         String reply = ask(request);
         if (reply.startsWith("-")) {
             throw new IOException(request + ": " + reply.substring(1, reply.indexOf('\r')));
@@ -158,8 +159,8 @@ final class StandIn implements Closeable {
     @Override
     public void close() throws IOException {
         server.stop();
-        if (operator != null) {
-            operator.close();
+        if (admin != null) {
+            admin.close();
         }
     }
 }

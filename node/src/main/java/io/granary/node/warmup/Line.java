@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import io.granary.node.config.ConfigLine;
 import java.util.ArrayList;
@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 
-/** Requests that are sent together, with places for numbers and values. */
+/** Requests that are sent together, with placeholders for numbers and values. */
 final class Line {
 
     private static final int SMALL_NUMBERS = 1000;
@@ -26,7 +26,7 @@ final class Line {
     /** Appends the requests in RESP. */
     void appendTo(StringBuilder out, RandomGenerator random) {
         String small = Integer.toString(random.nextInt(SMALL_NUMBERS));
-        // some numbers come again and again, and most only once
+        // some numbers repeat, and most occur only once
         String large = Integer.toString(random.nextInt(random.nextBoolean() ? SMALL_NUMBERS : LARGE_NUMBERS));
         for (List<String> request : requests) {
             out.append('*').append(request.size()).append("\r\n");

@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
@@ -12,18 +12,18 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Decides when the {@link Acts} begin, how fast they go, and when they end early. A node works without them, so they may fail. */
-public final class Rehearsal implements Runnable {
+/** Decides when the {@link Phases} begin, how fast they run, and when they end early. A node works without them, so they may fail. */
+public final class WarmUp implements Runnable {
 
     /** The nodes of a new cluster often share a machine. They need its cores first. */
     private static final long FORMING_MS_MAX = 5000;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** A rest lasts so many times as long as the real node has worked meanwhile, but leaves the rehearsal a quarter of the time. */
-    private static final long REST_PER_WORK = 20;
-    private static final long REST_PER_STEP_MAX = 3;
+    /** A pause is this multiple of the time that the real node has worked meanwhile, but leaves the warm-up a quarter of the time. */
+    private static final long PAUSE_PER_WORK = 20;
+    private static final long PAUSE_PER_STEP_MAX = 3;
 
-    /** What the stand-ins need, and what must stay free beside them. */
+    /** What the temporary nodes need, and what must stay free beside them. */
     private static final long HEAP_BYTES = 16 << 20;
     private static final long PROCESS_BYTES = 32 << 20;
 
@@ -32,31 +32,31 @@ public final class Rehearsal implements Runnable {
     private static final long IDLE_PARTS = 100;
 
     /**
-     * How long a rehearsal is.
+     * How long a warm-up is.
      *
-     * @param rounds those of a main act. A round has some 35 requests
+     * @param rounds per phase. A round has about 35 requests
      * @param limitMs when it takes no further step
      */
     public record Length(int rounds, long limitMs) {
-        public static final Length USUAL = new Length(1000, 30_000);
+        public static final Length DEFAULT = new Length(1000, 30_000);
 
         private static final long STOP_MS = 5000;
 
-        /** How long planned changes wait at most. The stand-ins have to stop after the limit, and may hang. */
+        /** How long planned changes wait at most. The temporary nodes have to stop after the limit, and may hang. */
         public long waitMs() {
             return limitMs + STOP_MS;
         }
     }
 
-    /** The real node. */
-    public interface Subject {
+    /** The node of the process. */
+    public interface RealNode {
 
         Configuration configuration();
 
         NodeTls tls();
 
         /** Creates another node, which shares nothing with this one. */
-        Server standIn(Configuration configuration, Disk disk);
+        Server newTemporaryNode(Configuration configuration, Disk disk);
 
         /** Whether the node waits for its cluster to form. */
         boolean isForming();
@@ -67,35 +67,35 @@ public final class Rehearsal implements Runnable {
         /** See {@link Server#applicationCommands}. */
         long applicationCommands();
 
-        /** Whether the process may use so many further bytes. */
-        boolean hasRoom(long bytes);
+        /** Whether the process may use this many further bytes. */
+        boolean hasFreeMemory(long bytes);
     }
 
-    private final Subject real;
+    private final RealNode real;
     private final Length length;
     private final Clock clock;
     private final NodeLog log;
-    private final long begunNanos;
+    private final long startNanos;
     private volatile boolean ended;
-    private long restedNanos;
+    private long resumedNanos;
     private long seenWorkNanos;
 
-    public Rehearsal(Subject real, Length length, Clock clock, NodeLog log) {
+    public WarmUp(RealNode real, Length length, Clock clock, NodeLog log) {
         this.real = real;
         this.length = length;
         this.clock = clock;
         this.log = log;
-        begunNanos = clock.nanos();
+        startNanos = clock.nanos();
     }
 
     @Override
     public void run() {
         Deadline.inMs(clock, FORMING_MS_MAX).await(POLL_NANOS, () -> !real.isForming());
-        restedNanos = clock.nanos();
+        resumedNanos = clock.nanos();
         try {
-            new SystemLimits(Path.of("/")).requireRoom();
+            new SystemLimits(Path.of("/")).requireCapacity();
             check(2);
-            new Acts(real, length.rounds(), this::rest).play();
+            new Phases(real, length.rounds(), this::pause).run();
             log.notice("The JIT warm-up has ended after " + elapsedMs() + " ms");
         } catch (IOException reason) {
             log.notice("The JIT warm-up has ended early: " + reason.getMessage());
@@ -108,11 +108,11 @@ public final class Rehearsal implements Runnable {
     }
 
     /** Whether planned changes should wait. */
-    public boolean isUnderWay() {
+    public boolean isRunning() {
         return !ended && elapsedMs() <= length.waitMs();
     }
 
-    /** The stand-ins have reached the old generation. A full collection pauses the node, so one with clients keeps this garbage. */
+    /** The temporary nodes have reached the old generation. A full GC pauses the node, so one with clients keeps this garbage. */
     private void collectGarbageIfIdle() {
         long workNanos = real.workNanos();
         long commands = real.applicationCommands();
@@ -122,19 +122,20 @@ public final class Rehearsal implements Runnable {
         }
     }
 
-    private void rest() throws IOException {
+    private void pause() throws IOException {
         long workNanos = real.workNanos();
-        long stepNanos = clock.nanos() - restedNanos;
-        LockSupport.parkNanos(Math.min(REST_PER_WORK * (workNanos - seenWorkNanos), REST_PER_STEP_MAX * stepNanos));
+        long stepNanos = clock.nanos() - resumedNanos;
+        LockSupport.parkNanos(Math.min(PAUSE_PER_WORK * (workNanos - seenWorkNanos), PAUSE_PER_STEP_MAX * stepNanos));
         seenWorkNanos = workNanos;
-        restedNanos = clock.nanos();
+        resumedNanos = clock.nanos();
         check(1);
     }
 
-    /** Ends the rehearsal if it must not go on. */
-    private void check(int rooms) throws IOException {
+    /** Ends the warm-up if it must not continue. It needs this multiple of the memory of its nodes. */
+    private void check(int multiple) throws IOException {
         Runtime heap = Runtime.getRuntime();
-        if (heap.maxMemory() - heap.totalMemory() + heap.freeMemory() < rooms * HEAP_BYTES || !real.hasRoom(rooms * PROCESS_BYTES)) {
+        long freeHeapBytes = heap.maxMemory() - heap.totalMemory() + heap.freeMemory();
+        if (freeHeapBytes < multiple * HEAP_BYTES || !real.hasFreeMemory(multiple * PROCESS_BYTES)) {
             throw new IOException("the node has too little free memory");
         }
         if (elapsedMs() > length.limitMs()) {
@@ -146,6 +147,6 @@ public final class Rehearsal implements Runnable {
     }
 
     private long elapsedMs() {
-        return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - begunNanos);
+        return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos);
     }
 }

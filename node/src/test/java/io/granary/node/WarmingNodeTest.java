@@ -12,8 +12,8 @@ import io.granary.node.kit.TestNode;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.rehearsal.Rehearsal.Length;
 import io.granary.node.tls.TestCertificates;
+import io.granary.node.warmup.WarmUp.Length;
 import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rehearsals from their start to their end, as a client and the log of the real node show them. */
+/** Warm-ups from their start to their end, as a client and the log of the real node show them. */
 @Tag("system")
-class RehearsingNodeTest {
+class WarmingNodeTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(100);
     private static final Length SHORT = new Length(40, TIMEOUT.toMillis());
@@ -40,7 +40,7 @@ class RehearsingNodeTest {
 
     @TempDir
     private Path folder;
-    private RehearsingNode node;
+    private WarmingNode node;
     private Connection client;
 
     private void start(Length length, List<String> directives) throws StartFailure, IOException {
@@ -48,7 +48,7 @@ class RehearsingNodeTest {
         List<String> words = new ArrayList<>(List.of("--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString()));
         words.addAll(directives);
         Configuration configuration = Configuration.of(words.toArray(String[]::new));
-        node = new RehearsingNode(new Node(configuration, NodeLog.open(configuration, log), Surroundings.MACHINE, new Shutdown()), length);
+        node = new WarmingNode(new Node(configuration, NodeLog.open(configuration, log), Surroundings.MACHINE, new Shutdown()), length);
         node.start();
         client = Connection.to(port);
     }
@@ -65,7 +65,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void aRehearsalLeavesNoTrace() throws Exception {
+    void aWarmUpLeavesNoTrace() throws Exception {
         start(SHORT, List.of("--appendonly", "yes"));
 
         assertThat(logAtTheEnd()).contains(COMPLETE).doesNotContainIgnoringCase("replica");
@@ -81,7 +81,7 @@ class RehearsingNodeTest {
 
     @Test
     @Tag("soak")
-    void aCacheInAClusterRehearses() throws Exception {
+    void aCacheInAClusterWarmsUp() throws Exception {
         start(SHORT, List.of("--cluster-enabled", "yes", "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"));
         client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
 
@@ -90,7 +90,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void aNodeWithThePromiseTlsAndAStandalonePortRehearses(@TempDir Path keys) throws Exception {
+    void aNodeWithThePromiseTlsAndAStandalonePortWarmsUp(@TempDir Path keys) throws Exception {
         List<String> directives = new ArrayList<>(TestCertificates.in(keys).directives());
         directives.addAll(List.of("--cluster-enabled", "yes", "--cluster-promise", "on", "--appendonly", "yes", "--io-threads", "2",
                 "--tls-port", Integer.toString(NodePorts.next()), "--standalone-port", Integer.toString(NodePorts.next())));
@@ -101,7 +101,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void aNodeServesDuringItsRehearsalAndAnOperatorCanEndIt() throws Exception {
+    void aNodeServesDuringItsWarmUpAndAnOperatorCanEndIt() throws Exception {
         start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of());
 
         assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
@@ -113,7 +113,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void aReplicaIsReadyAfterItsRehearsal() throws Exception {
+    void aReplicaIsReadyAfterItsWarmUp() throws Exception {
         try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0")) {
             start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
             int metrics = Scrape.open(client);
@@ -126,7 +126,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void anOwnerOfSlotsIsReadyDuringItsRehearsal() throws Exception {
+    void anOwnerOfSlotsIsReadyDuringItsWarmUp() throws Exception {
         start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of("--cluster-enabled", "yes"));
         int metrics = Scrape.open(client);
         client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
@@ -138,7 +138,7 @@ class RehearsingNodeTest {
     }
 
     @Test
-    void aRehearsalEndsAtItsLimit() throws Exception {
+    void aWarmUpEndsAtItsLimit() throws Exception {
         start(new Length(Integer.MAX_VALUE, 500), List.of());
 
         await().atMost(TIMEOUT).untilAsserted(

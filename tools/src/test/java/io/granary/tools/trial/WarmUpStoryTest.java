@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Planned changes bring a new process no clients before its rehearsal has ended. The log of the node shows the order. */
-class RehearsalStoryTest extends ClusterStories {
+class WarmUpStoryTest extends ClusterStories {
 
     private static final String ENDED = "The JIT warm-up has ended";
     /** A node may need long to start on a busy machine. */
@@ -25,7 +25,7 @@ class RehearsalStoryTest extends ClusterStories {
     }
 
     @Test
-    void anUpgradeAndARebalanceWaitForTheRehearsal() throws IOException {
+    void anUpgradeAndARebalanceWaitForTheWarmUp() throws IOException {
         TrialNode replica = cluster.nodes().getLast();
         String any = replica.address().toString();
         try (Operator operator = new Operator(cluster, rehearsing, folder.resolve("operator"))) {

@@ -1,4 +1,4 @@
-package io.granary.node.rehearsal;
+package io.granary.node.warmup;
 
 import io.granary.node.tls.NodeTls;
 import io.granary.node.tls.TlsStream;
@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a node on this machine. It decodes no replies, because the JVM would compile that code, too. It ends its requests with an
- * ECHO, and reads until its word has come back.
+ * ECHO, and reads until its reply has arrived.
  */
-final class Actor implements Closeable {
+final class WorkloadClient implements Closeable {
 
     static final String HOST = "127.0.0.1";
 
-    private static final String CUE = "^cue\r\n";
-    private static final String ECHO = "*2\r\n$4\r\nECHO\r\n$4\r\n" + CUE;
+    private static final String END_MARKER = "^end\r\n";
+    private static final String ECHO = "*2\r\n$4\r\nECHO\r\n$4\r\n" + END_MARKER;
     private static final int TIMEOUT_MS = 10_000;
     private static final int READ_BYTES = 8192;
 
@@ -31,7 +31,7 @@ final class Actor implements Closeable {
     private @Nullable TlsStream encrypted;
 
     /** @param tls null for a plain connection */
-    Actor(int port, String password, @Nullable NodeTls tls) throws IOException {
+    WorkloadClient(int port, String password, @Nullable NodeTls tls) throws IOException {
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             channel.socket().setSoTimeout(TIMEOUT_MS);
@@ -78,13 +78,13 @@ final class Actor implements Closeable {
 
     private void receive(@Nullable StringBuilder replies) throws IOException {
         String latest = "";
-        while (!latest.contains(CUE)) {
+        while (!latest.contains(END_MARKER)) {
             in.clear();
             if ((encrypted == null ? plain.read(in, TIMEOUT_MS) : encrypted.read(in, TIMEOUT_MS)) < 0) {
                 throw new EOFException("the node has closed a connection");
             }
             String read = new String(in.array(), 0, in.position(), StandardCharsets.ISO_8859_1);
-            latest = latest.substring(Math.max(0, latest.length() - CUE.length())) + read;
+            latest = latest.substring(Math.max(0, latest.length() - END_MARKER.length())) + read;
             if (replies != null) {
                 replies.append(read);
             }
