@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * run yet waits in an {@link InputBuffer}: an incomplete request, or all further requests of a client that is suspended or does not
  * read its replies. Only the event loop of the connection uses this class, except for the numbers that CLIENT LIST reads.
  *
- * <p>If a request is incomplete after a full read, the next reads go straight into the input buffer ({@link #readTarget}). So most of a large
- * value is copied only once, into its record. After such a request, the client's next reads are wide enough to take another one whole.
+ * <p>If a request is incomplete after a full read, the next reads go straight into the input buffer ({@link #readTarget}). So most of a
+ * large value is copied only once, into its record. After such a request, the client's next reads can take another one whole.
  */
 final class SessionInput {
 
