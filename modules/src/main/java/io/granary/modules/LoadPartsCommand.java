@@ -73,9 +73,8 @@ public final class LoadPartsCommand {
             discard(call, damaged);
             return;
         }
-        long hash = call.hash(1);
-        kind.arrived(store, store.putTree(
-                request.bytes(), request.offset(1), request.length(1), hash, head, Encoding.RAW.kind(kind.type()), expiryMs), hash);
+        DataTypes.KINDS.putTree(
+                store, request.bytes(), request.offset(1), request.length(1), call.hash(1), head, Encoding.RAW.kind(kind.type()), expiryMs);
         call.changed(1, "restore");
         call.reply().ok();
     }

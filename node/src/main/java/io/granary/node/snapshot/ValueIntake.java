@@ -52,7 +52,7 @@ public final class ValueIntake {
         }
         if (value.type() == ValueType.STREAM) {
             long head = stream(store, value);
-            return store.putTree(key, keyOffset, keyLength, hash, head, value.form().kind(ValueType.STREAM), expiryMs);
+            return DataTypes.KINDS.putTree(store, key, keyOffset, keyLength, hash, head, value.form().kind(ValueType.STREAM), expiryMs);
         }
         ValueKind kind = DataTypes.KINDS.of(value.type());
         long record = insertEmpty(store, key, keyOffset, keyLength, hash, value, expiryMs);
@@ -87,7 +87,7 @@ public final class ValueIntake {
             SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, NativeBytes bytes, int kind, long expiryMs) {
         if (ValueType.ofKind(kind) != ValueType.STRING) {
             long head = DataTypes.KINDS.of(ValueType.ofKind(kind)).tree(store, bytes);
-            return store.putTree(key, keyOffset, keyLength, hash, head, kind, expiryMs);
+            return DataTypes.KINDS.putTree(store, key, keyOffset, keyLength, hash, head, kind, expiryMs);
         }
         long record = store.lengthen(store.insert(key, keyOffset, keyLength, hash, key, 0, 0, kind, expiryMs), hash, bytes.length());
         bytes.drain((from, offset, count) -> MemorySegment.copy(from, offset, store.memory(), store.valueOffset(record) + offset, count));

@@ -67,10 +67,14 @@ public final class ValueKinds {
             SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash,
             MemorySegment value, long offset, long length, int kind, long expiryMs) {
         ValueKind of = of(ValueType.ofKind(kind));
-        long record = of.arrivesAsTree(length)
-                ? store.putTree(key, keyOffset, keyLength, hash, of.tree(store, value, offset, length), kind, expiryMs)
-                : store.put(key, keyOffset, keyLength, hash, value, offset, length, kind, expiryMs);
-        return arrived(store, record, hash);
+        return of.arrivesAsTree(length)
+                ? putTree(store, key, keyOffset, keyLength, hash, of.tree(store, value, offset, length), kind, expiryMs)
+                : arrived(store, store.put(key, keyOffset, keyLength, hash, value, offset, length, kind, expiryMs), hash);
+    }
+
+    /** As {@link #put}, for a complete tree to which no record refers yet. */
+    public long putTree(SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, long head, int kind, long expiryMs) {
+        return arrived(store, store.putTree(key, keyOffset, keyLength, hash, head, kind, expiryMs), hash);
     }
 
     /** As {@link #put}, for a key that certainly does not exist. */

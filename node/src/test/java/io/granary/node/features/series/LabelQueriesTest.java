@@ -1,16 +1,23 @@
 package io.granary.node.features.series;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Label queries in a cluster. The transcript has their replies. */
 class LabelQueriesTest {
@@ -85,17 +92,50 @@ class LabelQueriesTest {
         }
     }
 
-    @Test
-    void theIndexFollowsReloadsSwapsAndFlushes() throws IOException {
+    /** A packed series, one that has grown into a tree, and one above 1 MiB, which is loaded and moved in other ways. */
+    private static List<String> createEachSize(Connection node) {
+        List.of("TS.CREATE {b}small LABELS kind cpu", "TS.CREATE {b}grown LABELS kind cpu",
+                "TS.CREATE {b}long LABELS kind cpu text " + "x".repeat(1_040_000)).forEach(request -> ask(node, request));
+        ask(node, "TS.MADD" + IntStream.range(0, 2000).mapToObj(i -> " {b}grown %d %s {b}long %1$d %2$s".formatted(i, Math.tan(i)))
+                .collect(Collectors.joining()));
+        return List.of("{b}grown", "{b}long", "{b}small");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "DEBUG RELOAD", "SAVE;FLUSHALL;DEBUG RELOAD NOSAVE NOFLUSH MERGE", "SWAPDB 0 1;SELECT 1", "MOVE @ 1;SELECT 1",
+        "COPY @ @ DB 1;FLUSHDB;SELECT 1", "RENAME @ @:new;RENAME @:new @", "EXPIRE @ 1000;TS.DEL @ - +", "FLUSHALL;UNDO FLUSHALL"})
+    void theIndexFollowsSeriesOfEachSize(String requests) throws IOException {
         try (TestNode node = TestNode.start("--enable-debug-command", "yes"); Connection client = Connection.to(node.port())) {
-            List.of("TS.CREATE small LABELS kind cpu", "TS.CREATE large LABELS kind cpu long " + "x".repeat(10_000))
-                    .forEach(request -> ask(client, request));
-            for (String requests : List.of("DEBUG RELOAD", "SWAPDB 0 1;SELECT 1", "MOVE small 2;MOVE large 2;SELECT 2")) {
-                List.of(requests.split(";")).forEach(request -> assertThat(ask(client, request).isError()).as(request).isFalse());
-                assertThat(keys(client)).as(requests).containsExactly("large", "small");
+            List<String> keys = createEachSize(client);
+            for (String request : requests.split(";", -1)) {
+                keys.stream().map(key -> request.replace("@", key)).distinct()
+                        .forEach(each -> assertThat(ask(client, each).isError()).as(each).isFalse());
             }
+            await().until(() -> ask(client, "DBSIZE").text().equals("3"));
+            assertThat(keys(client)).isEqualTo(keys);
             ask(client, "FLUSHALL");
             assertThat(keys(client)).isEmpty();
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void seriesOfEachSizeAreFoundAfterASlotMigrationAndOnTheReplicaOfTheTarget() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1, "--repl-diskless-sync-delay", "0");
+                Connection source = Connection.to(cluster.node(0).port());
+                Connection replica = Connection.to(cluster.node(3).port())) {
+            List<String> keys = createEachSize(source);
+            await().until(cluster.node(3)::isInSync);
+            String slot = ask(source, "CLUSTER KEYSLOT {b}").text();
+            ask(source, "CLUSTER MIGRATESLOTS SLOTSRANGE %1$s %1$s NODE %2$s".formatted(slot, cluster.node(1).id().hex()));
+            await().until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("success"));
+            assertThat(keys(source)).isEqualTo(keys);
+
+            await().until(() -> cluster.node(3).view().owner(Integer.parseInt(slot)).id().equals(cluster.node(1).id()));
+            ask(replica, "CLUSTER FAILOVER");
+            await().until(() -> cluster.node(3).view().isMine(Integer.parseInt(slot)));
+            assertThat(keys(replica)).isEqualTo(keys);
         }
     }
 }
