@@ -225,7 +225,8 @@ final class CrossSlotCommands implements AutoCloseable {
      * @param everyDatabase whether the command may have changed other databases, too
      */
     private NativeBytes result(ScratchKeyspace keyspace, Command<NodeCall> command, int database, long nowMs, boolean everyDatabase) {
-        if (command.name().equals("TS.CREATERULE")) {
+        if (command.name().equals("TS.CREATERULE")
+                || (command.name().startsWith("RENAME") && keyspace.hasLinkedKeys(database, request.toBytes(1)))) {
             throw new CommandException("the keys of a compaction rule must be in one slot");
         }
         Map<ByteBuffer, Boolean> written = new LinkedHashMap<>();

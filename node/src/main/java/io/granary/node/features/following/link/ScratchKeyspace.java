@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.modules.DataCommands;
+import io.granary.modules.DataTypes;
 import io.granary.node.commands.DumpCommands;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.config.CodecSettings;
@@ -182,6 +183,13 @@ final class ScratchKeyspace implements AutoCloseable {
 
     boolean has(int database, byte[] key) {
         return keyspace.store(database, 0).find(key) != SlotStore.NONE;
+    }
+
+    /** Whether the value of a key refers to other keys, which must stay in its slot. */
+    boolean hasLinkedKeys(int database, byte[] key) {
+        SlotStore store = keyspace.store(database, 0);
+        long record = store.find(key);
+        return record != SlotStore.NONE && !DataTypes.KINDS.of(store, record).linkedKeys(store, record).isEmpty();
     }
 
     /**
