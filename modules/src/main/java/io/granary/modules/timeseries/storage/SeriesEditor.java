@@ -2,6 +2,7 @@ package io.granary.modules.timeseries.storage;
 
 import io.granary.modules.search.schema.Field;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.ByteTree;
 import java.util.ArrayList;
@@ -75,7 +76,11 @@ public final class SeriesEditor extends Series {
         set(Field.IGNORED_TIME, options.ignoredMs());
         set(Field.IGNORED_DIFFERENCE, Double.doubleToLongBits(options.ignoredDifference()));
         endChange();
-        removeExpiredBlocks();
+        try {
+            removeExpiredBlocks();
+        } catch (MemoryExhaustedException _) {
+            // The change is complete, and must be replicated. No command shows these blocks, and a later write removes them.
+        }
     }
 
     public void links(Links links) {
