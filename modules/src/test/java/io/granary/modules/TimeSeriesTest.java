@@ -1,11 +1,15 @@
 package io.granary.modules;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.keyspace.KeyTerms;
+import io.granary.slots.memory.Heap;
 import io.granary.slots.transcript.InProcess;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -74,6 +78,41 @@ class TimeSeriesTest {
         server.prepare("TS.CREATE recent RETENTION 600000");
         fill("recent", 6000, _ -> random.nextDouble());
         assertThat(Long.parseLong(server.ask("TS.INFO recent").items().get(3).text())).isLessThan(2500);
+    }
+
+    /** A blocked client runs the same check after each write. */
+    @Test
+    void aReadThatLacksSamplesDoesNotDecodeThem() {
+        int samples = 60_000;
+        server.prepare("TS.CREATE long");
+        fill("long", samples, _ -> random.nextDouble());
+        String read = "TS.READ long " + (NOW_MS + 1) + " BLOCK 0 ";
+        assertThat(server.ask(read + (samples - 1)).items()).hasSize(samples - 1);
+        Runnable waits = () -> assertThatThrownBy(() -> server.prepare(read + samples)).hasMessageContaining("is not allowed");
+        // the first run loads classes
+        waits.run();
+
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        waits.run();
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).as("less than a byte per sample").isLessThan(samples);
+    }
+
+    /** Queries scan a database whose index is incomplete. */
+    @Test
+    void aSeriesThatIsMissingInItsIndexMakesTheIndexOfItsNextDatabaseIncomplete() {
+        Heap ofKeys = server.keyspace().store(0, 0).heap();
+        Heap ofIndex = ofKeys.memory().fixedHeap();
+        server.prepare("TS.CREATE a");
+        long room = ofKeys.allocate(1 << 20);
+        List<Long> ballast = Ballast.takeAll(ofIndex);
+        ofKeys.free(room);
+        server.prepare("TS.ALTER a LABELS" + IntStream.range(0, 30_000).mapToObj(i -> " l" + i + " v").collect(Collectors.joining()));
+        ballast.forEach(ofIndex::free);
+        assertThat(server.keyspace().terms(0).isComplete()).isFalse();
+
+        server.prepare("MOVE a 1");
+        assertThat(server.keyspace().terms(1).isComplete()).isFalse();
     }
 
     @Test

@@ -74,7 +74,7 @@ record BlockingRead(long from, long minCount, long maxCount, long deadlineMs) {
     }
 
     private void answer(SlotCall call, @Nullable Series series, boolean last) {
-        if (last || hasEnough(samples(series))) {
+        if (last || minCount == 0 || (series != null && from >= 0 && series.hasSamples(from, minCount))) {
             SeriesReply.rows(call.reply(), samples(series), maxCount);
         } else if (!call.await(new KeyWait(1, 2, ValueType.TIME_SERIES, 0, this::again, true, this, deadlineMs, this::resolved))) {
             throw bareError("blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context");
@@ -83,14 +83,6 @@ record BlockingRead(long from, long minCount, long maxCount, long deadlineMs) {
 
     private SampleCursor samples(@Nullable Series series) {
         return new SampleCursor(series == null || from < 0 ? (_, _, _) -> SampleSource.END : series, from, Long.MAX_VALUE, false);
-    }
-
-    private boolean hasEnough(SampleCursor samples) {
-        long count = 0;
-        while (count < minCount && samples.next()) {
-            count++;
-        }
-        return count == minCount;
     }
 
     private byte[] resolved(Request request, int argument) {

@@ -41,6 +41,15 @@ public final class KeyTerms {
         return complete;
     }
 
+    void markIncomplete() {
+        complete = false;
+    }
+
+    /** Whether it is certain that no key has a term. */
+    synchronized boolean isEmpty() {
+        return tree == null && complete;
+    }
+
     /** The number of keys with a term. */
     public synchronized long count(int term) {
         return tree == null ? 0 : tree.countBefore(term, Integer.MAX_VALUE, 0, 0) - tree.countBefore(term, 0, 0, 0);
@@ -82,7 +91,7 @@ public final class KeyTerms {
                 tree.makeRoom(term, slot, hash, 0, 0);
             }
         } catch (MemoryExhaustedException _) {
-            complete = false;
+            markIncomplete();
         }
     }
 

@@ -186,6 +186,9 @@ public final class NotedKeys {
         }
         if (from.notes().anyTerms) {
             terms(record, from.database.terms.of(from.slot(), from.hash(source)));
+            if (!from.database.terms.isComplete()) {
+                store.database.terms.markIncomplete();
+            }
         }
     }
 

@@ -138,6 +138,22 @@ public class Series implements SampleSource {
         return get(Field.SAMPLES) - count(0, first + 1) + retained.size();
     }
 
+    /** Whether so many unexpired samples are at or after a timestamp. Decodes one block. */
+    public final boolean hasSamples(long from, long wanted) {
+        long found = 0;
+        if (!isEmpty()) {
+            words.reopen();
+            long block = blockOf(Math.max(from, retainedFrom()));
+            Samples first = new Samples();
+            decode(block, first);
+            found = (long) first.size() - first.ceiling(from);
+            while (found < wanted && ++block < blocks()) {
+                found += count(block, block + 1);
+            }
+        }
+        return found >= wanted;
+    }
+
     @Override
     public final long read(long timestamp, boolean reverse, Samples into) {
         if (isEmpty()) {
