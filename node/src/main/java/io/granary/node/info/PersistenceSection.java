@@ -8,6 +8,7 @@ import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork. */
@@ -18,16 +19,19 @@ public final class PersistenceSection implements InfoSection {
     private final NodeCondition condition;
     private final LongSetting lastBackup;
     private final LongSupplier roles;
+    private final BooleanSupplier timeSeries;
     private final Clock clock;
 
     /**
      * @param lastBackup when the last backup was taken, in Unix seconds; 0 for never
      * @param roles the number of ACL roles in memory or in files. Like codecs, they prevent a downgrade
+     * @param timeSeries whether a key may be a time series, which also prevents a downgrade
      */
     public PersistenceSection(
             Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, LongSupplier roles,
-            Clock clock) {
+            BooleanSupplier timeSeries, Clock clock) {
         this.roles = roles;
+        this.timeSeries = timeSeries;
         this.persistence = persistence;
         this.appendOnlyFile = appendOnlyFile;
         this.condition = condition;
@@ -80,6 +84,9 @@ public final class PersistenceSection implements InfoSection {
         long roleCount = roles.getAsLong();
         if (roleCount > 0) {
             out.field("acl_roles_in_use", roleCount);
+        }
+        if (timeSeries.getAsBoolean()) {
+            out.field("time_series_in_use", 1);
         }
         out.field("last_backup_time", lastBackup.value());
         if (loading || now.loadingBeside()) {

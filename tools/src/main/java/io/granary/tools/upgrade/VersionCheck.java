@@ -51,6 +51,11 @@ public final class VersionCheck {
                         + "To downgrade, give the users these permissions directly, remove the roles with the rule resetroles and "
                         + "ACL DELROLE, and update the files that declare them with ACL SAVE or CONFIG REWRITE");
             }
+            if (node.info().number("time_series_in_use") > 0) {
+                throw new ClusterUnhealthy(node.address() + " has time series, which 0.6.0 cannot read. " + advice
+                        + "To downgrade, delete the keys that SCAN finds with TYPE TSDB-TYPE, and replace the files with BGSAVE and, "
+                        + "with appendonly yes, BGREWRITEAOF");
+            }
         }
     }
 

@@ -149,6 +149,18 @@ class RolloutTest {
     }
 
     @Test
+    void noPodIsDowngradedWhileATimeSeriesExists() throws IOException {
+        addPod(true, true);
+        image = "granary:0.6.0";
+        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
+            node.call("TS.CREATE", "without-labels");
+            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("has time series, which 0.6.0 cannot read");
+            node.call("DEL", "without-labels");
+        }
+        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
+    }
+
+    @Test
     void noPodIsDowngradedBelowTheVersionFloor() throws IOException {
         addPod(true, true);
         image = "registry:5000/granary:0.5.0@sha256:abc";
