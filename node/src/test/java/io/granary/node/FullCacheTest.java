@@ -294,6 +294,19 @@ class FullCacheTest {
     }
 
     @Simulated
+    void aCursorEvictsNothingForRowsThatItsStepsDrop() throws IOException {
+        fillAboveDocuments("{k}index");
+        for (String steps : List.of("LIMIT 0 3", "SORTBY 1 @n MAX 3", "APPLY @n%3 AS rest GROUPBY 2 @rest @text")) {
+            String request = "FT.AGGREGATE {k}index * LOAD 2 @n @text " + steps + " WITHCURSOR COUNT 1";
+            String cursor = client.ask(request.split(" ")).items().getLast().text();
+            refill();
+            long evicted = info("evicted_keys");
+            assertThat(client.ask("FT.CURSOR", "READ", "{k}index", cursor, "COUNT", "99999").items().getFirst().items()).hasSize(1 + 2);
+            assertThat(info("evicted_keys")).as(steps).isEqualTo(evicted);
+        }
+    }
+
+    @Simulated
     void aSearchOverAllShardsEvictsForItsRows() throws IOException {
         fillAboveDocuments("index", "--cluster-enabled", "yes");
         Frame found = client.ask("FT.SEARCH", "index", "*", "LIMIT", "0", "999");

@@ -32,8 +32,7 @@ public final class Aggregation implements AutoCloseable {
     /** The rows that earlier steps of this part have written; null before the first pause. */
     private @Nullable NativeBytes earlier;
     private long rows;
-    /** The rows of all complete parts, and the mean length of a row in the latest one. */
-    private long earlierRows;
+    /** The mean length of a row in the latest part. */
     private long rowBytes;
     private boolean timedOut;
     private boolean isStrict;
@@ -102,16 +101,18 @@ public final class Aggregation implements AutoCloseable {
             freeEarlier();
         }
         form.end(reply, run.count, timedOut, nowMs);
-        earlierRows += rows;
         rowBytes = (reply.buffer().size() - start) / Math.max(1, rows);
         rows = 0;
         run.count = 0;
         return isLast ? Outcome.LAST : Outcome.PART;
     }
 
-    /** The expected length of the next part, if it has at most so many rows and they resemble those of the latest part. */
+    /**
+     * The expected length of the next part, if it has at most so many rows and they resemble those of the latest part. All rows are
+     * expected to pass FILTER, because an estimate that is too low can cost the client its cursor.
+     */
     public long expectedBytes(long max) {
-        return rowBytes * Math.clamp(documents.count() - earlierRows, 0, max);
+        return rowBytes * Math.min(pipeline.rowsLeft(), max);
     }
 
     /** The next row. As in Redis, the reply ends at a row that lacks a field of an expression, unless it is the first row. */

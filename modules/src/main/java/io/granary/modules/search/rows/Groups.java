@@ -37,6 +37,10 @@ final class Groups implements Rows {
         this.results = results;
     }
 
+    long left() {
+        return groups.size();
+    }
+
     @Override
     public @Nullable Row next() {
         if (finished == null) {

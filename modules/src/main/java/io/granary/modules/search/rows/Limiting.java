@@ -18,6 +18,10 @@ final class Limiting implements Rows {
         left = count;
     }
 
+    long left() {
+        return left;
+    }
+
     @Override
     public @Nullable Row next() {
         while (counts || left > 0) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,8 @@ final class Pipeline {
     private final Columns columnsOfDocuments = new Columns();
     private Columns columns = columnsOfDocuments;
     private Rows rows = this::read;
+    private long unreadDocuments;
+    private LongSupplier rowsLeft = () -> unreadDocuments;
     private boolean loadsAll;
     private boolean hasEnded;
 
@@ -32,6 +35,7 @@ final class Pipeline {
     Pipeline(List<Step> steps, Documents documents, Run run) {
         this.documents = documents;
         this.run = run;
+        unreadDocuments = documents.count();
         documents.computed().forEach(this::loadSortKey);
         for (int i = 0; i < steps.size(); i++) {
             add(steps.get(i), i + 1 < steps.size() ? steps.get(i + 1) : null);
@@ -48,6 +52,11 @@ final class Pipeline {
         return rows.next();
     }
 
+    /** The most rows that {@link #next} can still return, once it has returned the first one. */
+    long rowsLeft() {
+        return rowsLeft.getAsLong();
+    }
+
     private @Nullable Row read() {
         if (!run.mayRead()) {
             return null;
@@ -59,6 +68,7 @@ final class Pipeline {
             return null;
         }
         run.count++;
+        unreadDocuments--;
         return new Row(document, columnsOfDocuments.names().size());
     }
 
@@ -91,8 +101,14 @@ final class Pipeline {
             case Step.Count _ -> count(following);
             case Step.GroupBy groupBy -> group(groupBy);
             case Step.SortBy sortBy -> sort(sortBy, following);
-            case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count(), run.countsAll);
+            case Step.Limit limit -> limit(new Limiting(rows, limit.offset(), limit.count(), run.countsAll));
         }
+    }
+
+    private void limit(Limiting limiting) {
+        LongSupplier arriving = rowsLeft;
+        rows = limiting;
+        rowsLeft = () -> Math.min(limiting.left(), arriving.getAsLong());
     }
 
     /** Adds a step that changes each row. */
@@ -191,7 +207,9 @@ final class Pipeline {
         Columns results = new Columns();
         groupBy.names().forEach(name -> addResult(results, name));
         groupBy.reductions().stream().map(Reduction::name).forEach(name -> addResult(results, name));
-        rows = new Groups(rows, run, keys, made, results);
+        Groups groups = new Groups(rows, run, keys, made, results);
+        rows = groups;
+        rowsLeft = groups::left;
         columns = results;
     }
 
@@ -239,6 +257,8 @@ final class Pipeline {
         } else if (max == Step.SortBy.NO_MAX) {
             max = keys.isEmpty() ? Long.MAX_VALUE : SORTED_DEFAULT;
         }
-        rows = new Sorting(rows, run, keys, max);
+        Sorting sorting = new Sorting(rows, run, keys, max);
+        rows = sorting;
+        rowsLeft = sorting::left;
     }
 }

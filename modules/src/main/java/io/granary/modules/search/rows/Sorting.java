@@ -63,6 +63,10 @@ final class Sorting implements Rows {
         return value == null ? Value.Null.NULL : value.first();
     }
 
+    long left() {
+        return finished == null ? kept.size() : finished.size();
+    }
+
     @Override
     public @Nullable Row next() {
         if (finished == null) {
