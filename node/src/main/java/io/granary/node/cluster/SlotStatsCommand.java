@@ -15,7 +15,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.SlotStore;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -34,7 +33,6 @@ public final class SlotStatsCommand {
             Errors.err("Limit has to lie in between 1 and 16384 (maximum number of slots).");
 
     private final ClusterServices cluster;
-    private final Keyspace keyspace;
     private final Supplier<SlotStatistics> statistics;
     private final List<Metric> metrics;
     private @Nullable ClusterView seen;
@@ -45,14 +43,13 @@ public final class SlotStatsCommand {
     /** @param statistics asked for when the command runs */
     public SlotStatsCommand(ClusterServices cluster, Keyspace keyspace, Supplier<SlotStatistics> statistics) {
         this.cluster = cluster;
-        this.keyspace = keyspace;
         this.statistics = statistics;
         metrics = List.of(
                 new Metric("key-count", keyspace::sizeOfSlotWithoutMarkers),
                 new Metric("cpu-usec", slot -> statistics.get().micros(slot)),
                 new Metric("network-bytes-in", slot -> statistics.get().bytesIn(slot)),
                 new Metric("network-bytes-out", slot -> statistics.get().bytesOut(slot)),
-                new Metric("memory-bytes", this::bytes));
+                new Metric("memory-bytes", keyspace::bytesOfSlot));
     }
 
     public List<Command<SlotCall>> table() {
@@ -64,15 +61,6 @@ public final class SlotStatsCommand {
                         "Returns what each slot of this node's shard holds and costs.")
                 .flags(STALE, LOADING)
                 .tips("nondeterministic_output", "request_policy:all_shards"));
-    }
-
-    private long bytes(int slot) {
-        long bytes = 0;
-        for (int database = 0; database < keyspace.databases(); database = keyspace.numbers().nextAt(slot, database)) {
-            SlotStore store = keyspace.storeIfPresent(database, slot);
-            bytes += store == null ? 0 : store.bytes();
-        }
-        return bytes;
     }
 
     private void slotStats(SlotCall call) {

@@ -346,6 +346,11 @@ public final class MemoryGuard implements AutoCloseable {
         return isCache() && bytes < lowerLimit();
     }
 
+    /** Whether this node is a cache above its limit that may not evict at the moment. */
+    public boolean postponesEviction() {
+        return !mayEvict() && isCache() && freeBelowBoth() < 0;
+    }
+
     /** The lower of {@code maxmemory} and the ceiling; the highest number if there is neither. */
     private long lowerLimit() {
         return Math.min(limit.value() == 0 ? Long.MAX_VALUE : effectiveLimit(), ceiling.bytes());

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * CODEC                    with repl-compression: both nodes agree on a codec for all requests after BEGIN
  * BEGIN                    the target prepares to claim the slots, and removes any keys that it has in them
+ * BYTES                    the memory usage of the slots, so that a cache evicts nothing for slots that cannot fit
  * COMPRESSION SLOTS ...    the dictionaries of compressed slots
  * RECORDS ... SET ...      the snapshot ({@link PackedRecords}), and the changes of the slots
  * SYNC, several times      the target and its replicas have applied everything before this; the target answers with its epoch, and
@@ -356,6 +357,10 @@ final class Export implements Runnable {
 
     private void stream(NodeConnection open, SlotExportQueue outflow)
             throws GivenUp, HandOverSteps.Refused, ExecutionException, IOException, InterruptedException {
+        if (outflow.level().includes(FeatureLevel.V0_7_0)) {
+            long bytes = IntStream.of(job.slots().toArray()).mapToLong(services.keyspace()::bytesOfSlot).sum();
+            outflow.append(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "BYTES", Long.toString(bytes)));
+        }
         snapshot(open, outflow);
         reach(JobState.REPLICATING);
         catchUp(open, outflow);

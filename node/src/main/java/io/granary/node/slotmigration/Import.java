@@ -18,6 +18,7 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.packed.IntegerText;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import java.io.IOException;
@@ -252,6 +253,13 @@ final class Import implements StreamSource {
                 long nowMs = services.clock().unixMs();
                 return arriving.take(
                         request, new LastUse(services.memory().policy(), services.keyspace().groups(), settings.decayMinutes(), nowMs));
+            }
+            if (request.is(2, "BYTES") && request.count() == 4 && IntegerText.is(request.bytes(), request.offset(3), request.length(3))) {
+                if (memory.isFutile(IntegerText.parse(request.bytes(), request.offset(3), request.length(3)))) {
+                    fail(NO_ROOM);
+                    throw StreamException.superseded();
+                }
+                return 0;
             }
             if (request.is(2, "KEYS")) {
                 expected.take(request, job.slots(), services.keyspace(), services.memory()::hasRoomFor);

@@ -37,7 +37,12 @@ final class ImportMemory implements AutoCloseable {
             ended = claim;
             claim = null;
         }
-        return guard.stallsWrites() || (guard.isCache() && guard.tryRemoving(KeyRemover::enforceLimits));
+        return guard.stallsWrites() || guard.postponesEviction() || (guard.isCache() && guard.tryRemoving(KeyRemover::enforceLimits));
+    }
+
+    /** Whether a cache would evict all its keys in vain for slots of this size. Other nodes lose nothing by trying. */
+    boolean isFutile(long slotBytes) {
+        return guard.isCache() && !guard.mayEvictFor(slotBytes);
     }
 
     /** Whether so many bytes of records may be stored. No lock is held. */

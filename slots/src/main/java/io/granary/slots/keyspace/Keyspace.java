@@ -189,6 +189,16 @@ public final class Keyspace implements AutoCloseable {
         return Math.max(0, sum);
     }
 
+    /** The memory usage of a slot in all databases. From any thread. */
+    public long bytesOfSlot(int slot) {
+        long sum = 0;
+        for (int i = 0; i < databases.length; i = numbers.nextAt(slot, i)) {
+            SlotStore store = storeIfPresent(i, slot);
+            sum += store == null ? 0 : store.bytes();
+        }
+        return sum;
+    }
+
     /** The number of slots: {@link Slot#COUNT} in cluster mode, otherwise 1. */
     public int slots() {
         return 1 << slotBits;

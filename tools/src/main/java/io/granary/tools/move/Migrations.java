@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -28,8 +30,8 @@ import java.util.stream.Collectors;
 final class Migrations implements Way {
 
     private static final int KEYS_AT_ONCE = 250_000;
-    /** A cache cannot evict the keys of a running migration, so they take at most this fraction of its limit. */
-    private static final int CACHE_DIVISOR = 16;
+    /** A cache cannot evict the keys of a running migration, so they take at most the fraction that capacity checks leave free. */
+    private static final int CACHE_DIVISOR = 20;
     private static final int TRIES = 3;
     private static final int LEAST_WAIT_MS = 5;
     private static final int MOST_WAIT_MS = 20;
@@ -39,6 +41,8 @@ final class Migrations implements Way {
     private final Progress progress;
     private final StopSign stop;
     private final MigrationWindow window = new MigrationWindow();
+    /** A monitor for each target that is a cache. It gets one migration at a time, however many sources it has. */
+    private final Map<String, Object> turns = new ConcurrentHashMap<>();
 
     /** @param keys the number of keys of each slot */
     Migrations(Access access, SlotCosts keys, Progress progress, StopSign stop) {
@@ -63,9 +67,12 @@ final class Migrations implements Way {
 
     @Override
     public void move(NodeReport source, NodeReport target, SlotSet slots) throws IOException {
-        try (Connection connection = Connection.open(source.address(), access)) {
-            for (SlotSet part : parts(slots, keysAtOnce(source, target))) {
-                migrate(connection, target, part);
+        Object turn = MemoryLimit.isCache(target) ? turns.computeIfAbsent(target.id(), _ -> new Object()) : new Object();
+        synchronized (turn) {
+            try (Connection connection = Connection.open(source.address(), access)) {
+                for (SlotSet part : parts(slots, keysAtOnce(source, target))) {
+                    migrate(connection, target, part);
+                }
             }
         }
     }
