@@ -62,6 +62,11 @@ public record MemoryLimit(
         return group.equals(WHOLE_NODE) ? info.text("maxmemory_policy") : info.parts(GROUP_FIELD + group).text("policy");
     }
 
+    /** The reserve of a memory group; 0 for {@link #WHOLE_NODE}. */
+    static long reserveBytes(InfoText info, String group) {
+        return Math.max(0, info.parts(GROUP_FIELD + group).number("reserve"));
+    }
+
     /** Whether a node has a {@code maxmemory}, or a memory group with a limit. */
     public static boolean isLimited(NodeReport node) {
         return of(node).stream().anyMatch(limit -> limit.limitBytes > 0);
@@ -74,6 +79,11 @@ public record MemoryLimit(
 
     boolean isOfNode() {
         return group.equals(WHOLE_NODE);
+    }
+
+    /** Whether the other limit is set, and no higher than this one. */
+    boolean isAtLeast(MemoryLimit other) {
+        return other.limitBytes > 0 && other.limitBytes <= limitBytes;
     }
 
     /** The bytes that count towards {@code maxmemory}. Unlike Redis, Granary does not count the backlog. */
@@ -151,7 +161,7 @@ public record MemoryLimit(
         Optional<MemoryLimit> theirs = primary.reachable() ? in(of(primary)) : Optional.empty();
         long bytes = theirs.map(MemoryLimit::usedBytes).orElse(usedBytes);
         // a full cache is a little above its limit now and then, and its replicas are no smaller for that
-        boolean fits = theirs.map(other -> (other.limitBytes > 0 && other.limitBytes <= limitBytes) || bytes <= limitBytes)
+        boolean fits = theirs.map(other -> isAtLeast(other) || bytes <= limitBytes)
                 .orElse(bytes * FULL <= limitBytes);
         return fits ? Optional.empty() : Optional.of("the data of " + primary.address() + " (" + HumanBytes.of(bytes) + ") do not fit into "
                 + node + ", because " + name() + " is " + HumanBytes.of(limitBytes) + ". As a primary, it would "

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntToLongFunction;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,16 +19,21 @@ import org.jspecify.annotations.Nullable;
  */
 public record ShardGrowth(@Nullable NodeReport owner, Map<NodeReport, SlotSet> arriving, IntToLongFunction slotBytes) {
 
-    /** Why the keys that a node may not evict would not fit into it, and how to raise its limit; empty if they would. */
-    public Optional<String> lack(NodeReport node, Survey cluster) {
+    /**
+     * Why the keys that a shard must keep would not fit into one of its nodes, and how to raise its limit; empty if they would.
+     *
+     * @param primary the node that imports the slots
+     */
+    public Optional<String> lack(NodeReport node, NodeReport primary, Survey cluster) {
         for (MemoryLimit limit : MemoryLimit.of(node)) {
-            long presentBytes = owner == null ? 0 : protectedBytes(node, limit.group(), owner);
-            double arrivingBytes = arriving.keySet().stream()
-                    .mapToDouble(source -> share(source) * protectedBytes(node, limit.group(), source)).sum();
+            ToLongBiFunction<String, NodeReport> kept =
+                    evictsFor(limit, primary) ? (group, holder) -> protectedBytes(primary, group, holder) : ShardGrowth::bytes;
+            long presentBytes = presentBytes(limit.group(), kept) + unusedReserves(node, limit, kept);
             // no key of a slot can be evicted while the slot is migrating
-            long neededBytes = Math.max((long) arrivingBytes, limit.isOfNode() ? largestSlotBytes() : 0);
+            long neededBytes = Math.max(arrivingBytes(limit.group(), kept), limit.isOfNode() ? largestSlotBytes() : 0);
             if (exceeds(limit, presentBytes, neededBytes)) {
-                return Optional.of(limit.withUsage(bytes(limit.group(), owner)).lack(neededBytes, cluster));
+                long usedBytes = Math.max(presentBytes, presentBytes(limit.group(), ShardGrowth::bytes));
+                return Optional.of(limit.withUsage(usedBytes).lack(neededBytes, cluster));
             }
         }
         return Optional.empty();
@@ -35,8 +41,30 @@ public record ShardGrowth(@Nullable NodeReport owner, Map<NodeReport, SlotSet> a
 
     /** Whether all keys together exceed a limit of a node. */
     public boolean overfills(NodeReport node) {
-        return MemoryLimit.of(node).stream().anyMatch(limit -> exceeds(limit, bytes(limit.group(), owner),
-                (long) arriving.keySet().stream().mapToDouble(source -> share(source) * bytes(limit.group(), source)).sum()));
+        ToLongBiFunction<String, NodeReport> all = ShardGrowth::bytes;
+        return MemoryLimit.of(node).stream().anyMatch(limit ->
+                exceeds(limit, presentBytes(limit.group(), all) + unusedReserves(node, limit, all), arrivingBytes(limit.group(), all)));
+    }
+
+    /** Whether the primary's evictions keep the shard within a limit. A replica may have a lower one, and 0.6.0 evicts for no slot. */
+    private static boolean evictsFor(MemoryLimit limit, NodeReport primary) {
+        return !primary.version().startsWith("granary 0.6.") && limit.in(MemoryLimit.of(primary)).filter(limit::isAtLeast).isPresent();
+    }
+
+    /** @param counted the bytes that count of a holder's keys in a group */
+    private long presentBytes(String group, ToLongBiFunction<String, NodeReport> counted) {
+        return owner == null ? 0 : counted.applyAsLong(group, owner);
+    }
+
+    private long arrivingBytes(String group, ToLongBiFunction<String, NodeReport> counted) {
+        return (long) arriving.keySet().stream().mapToDouble(source -> share(source) * counted.applyAsLong(group, source)).sum();
+    }
+
+    /** The parts of a node's reserves that the counted keys will not fill. No other group may use them. */
+    private long unusedReserves(NodeReport node, MemoryLimit limit, ToLongBiFunction<String, NodeReport> counted) {
+        return !limit.isOfNode() ? 0 : MemoryLimit.of(node).stream().map(MemoryLimit::group).mapToLong(group ->
+                Math.max(0, MemoryLimit.reserveBytes(node.info(), group) - presentBytes(group, counted) - arrivingBytes(group, counted)))
+                .sum();
     }
 
     /** A cluster-wide limit grows with the slots. */
@@ -54,9 +82,8 @@ public record ShardGrowth(@Nullable NodeReport owner, Map<NodeReport, SlotSet> a
         return arriving.values().stream().flatMapToInt(slots -> IntStream.of(slots.toArray())).mapToLong(slotBytes).max().orElse(0);
     }
 
-    private static long bytes(String group, @Nullable NodeReport holder) {
-        return holder == null ? 0
-                : MemoryLimit.of(holder).stream().filter(limit -> limit.group().equals(group)).mapToLong(MemoryLimit::usedBytes).sum();
+    private static long bytes(String group, NodeReport holder) {
+        return MemoryLimit.of(holder).stream().filter(limit -> limit.group().equals(group)).mapToLong(MemoryLimit::usedBytes).sum();
     }
 
     /** The bytes of a holder's keys in a group that the policies of a node would not let it evict. */

@@ -113,7 +113,7 @@ final class PlanVerb {
             plan.moves().stream().filter(move -> move.target().equals(target.id()))
                     .forEach(move -> arriving.merge(survey.find(move.source()).orElseThrow(), SlotSet.of(move.ranges()), SlotSet::plus));
             ShardGrowth growth = new ShardGrowth(target, arriving, bytes::of);
-            growth.lack(target, survey).ifPresent(lacks::add);
+            growth.lack(target, target, survey).ifPresent(lacks::add);
             if (growth.overfills(target)) {
                 evicting.add(target);
             }

@@ -144,7 +144,7 @@ final class Preflight {
             }
             ShardGrowth growth = new ShardGrowth(currentOwner(own).orElse(null), arriving, bytes::of);
             for (Member node : end.shard(target)) {
-                refuse(growth.lack(roster.node(node.id()), cluster).map(lack -> "the data would not fit: " + lack));
+                refuse(growth.lack(roster.node(node.id()), roster.node(target), cluster).map(lack -> "the data would not fit: " + lack));
             }
         }
     }

@@ -87,6 +87,76 @@ class SmallTargetTest extends EmbeddedStories {
         assertThat(tell(1, "DBSIZE")).isEqualTo(keys);
     }
 
+    @Simulated
+    void aMigrationThatCannotFitEvictsNothing() throws IOException {
+        fillCaches("allkeys-lru");
+        String keys = tell(1, "DBSIZE");
+        tell(0, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, Slot.COUNT / 2 - 1, "NODE", id(1));
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> latestMove(0).get("state").equals("failed"));
+        assertThat(latestMove(0).get("message")).contains("maxmemory");
+        assertThat(tell(1, "DBSIZE")).isEqualTo(keys);
+    }
+
+    @Simulated
+    void severalSourcesShareTheEvictableMemory() throws IOException {
+        cluster = EmbeddedCluster.start(4, "--maxmemory-policy", "volatile-lru", "--rdb-key-save-delay", "5000");
+        String value = "x".repeat(VALUE_BYTES / 10);
+        for (int key = 0; key < 400; key++) {
+            byte[] name = ("key" + key).getBytes(StandardCharsets.US_ASCII);
+            tell(Slot.of(name) / (Slot.COUNT / 4), "SET", name, value, "EX", 9999);
+        }
+        for (int key = 0; key < 500; key++) {
+            tell(0, "SET", "{06S}" + key, value);
+        }
+        // a tenth of the limit is left for keys with an expiry
+        tell(0, "CONFIG", "SET", "maxmemory", usedMemory(0) * 500 / 600 * 10 / 9);
+        Run.expecting(0, "rebalance", cluster.node(0).address(), "--yes", "--weight", id(1) + "=0", "--weight", id(2) + "=0",
+                "--weight", id(3) + "=0");
+    }
+
+    @Simulated
+    void aReplicaNeedsMemoryForAllKeysThatItsPrimaryKeeps() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(2, 1, "--maxmemory-policy", "allkeys-lru", "--maxmemory", "16mb");
+        fillFirstNode();
+        tell(3, "CONFIG", "SET", "maxmemory", CACHE_BYTES);
+        String[] reshape = {"reshape", cluster.node(1).address(), cluster.node(3).address(), "--shards", "1", "--replicas", "1",
+            "--allow-no-failover", "--dry-run"};
+        assertThat(Run.expecting(1, reshape).err()).contains("would not fit", cluster.node(3).address());
+
+        tell(1, "CONFIG", "SET", "maxmemory", CACHE_BYTES);
+        Run.expecting(0, reshape);
+    }
+
+    @Simulated
+    void theReserveOfAGroupIsNotEvictable() throws IOException {
+        cluster = EmbeddedCluster.start(2, "--memory-group", "pages pattern page:* policy allkeys-lru reserve 5mb");
+        fillFirstNode();
+        tell(1, "CONFIG", "SET", "maxmemory", "10mb");
+        String refusal = Run.expecting(1, "reshard", cluster.node(0).address(), "--to", id(1), "--ranges", "0-8191", "--yes").err().strip();
+        assertThat(refusal).contains("nothing was changed");
+        Run.following(refusal);
+        Run.expecting(0, "reshard", cluster.node(0).address(), "--to", id(1), "--ranges", "0-8191", "--yes");
+    }
+
+    @Simulated
+    void aFullCacheTakesASlotOfMoreThanHalfItsSize() throws IOException {
+        fillCaches("allkeys-lru");
+        tell(0, "SETRANGE", "{06S}", CACHE_BYTES * 3 / 5, "x");
+        Run.expecting(0, "reshard", cluster.node(0).address(), "--to", id(1), "--ranges", "0", "--yes");
+        assertThat(tell(1, "EXISTS", "{06S}")).isEqualTo("1");
+    }
+
+    /** Spreads permanent keys over the slots of the first of two shards. */
+    private void fillFirstNode() throws IOException {
+        for (int key = 0, stored = 0; stored < KEYS; key++) {
+            byte[] name = ("key" + key).getBytes(StandardCharsets.US_ASCII);
+            if (Slot.of(name) < Slot.COUNT / 2) {
+                tell(0, "SET", name, "x".repeat(VALUE_BYTES));
+                stored++;
+            }
+        }
+    }
+
     /** The first node gets half as much again as the second can hold. */
     private void fillCaches(String policy) throws IOException {
         cluster = EmbeddedCluster.start(2, "--maxmemory-policy", policy, "--maxmemory", Long.toString(CACHE_BYTES));
