@@ -65,7 +65,7 @@ class ReceivedLogTest {
     }
 
     @Test
-    void aLogThatWasGivenUpLeavesTheFilesOfTheNextOneAlone() throws IOException {
+    void anAbandonedLogLeavesTheFilesOfTheNextOneAlone() throws IOException {
         Directory files = new Directory(new FileDisk(), directory);
         ReceivedLog former = new ReceivedLog(files, 0, new Signal());
         former.append(ByteBuffer.wrap(new byte[] {1}));
@@ -74,7 +74,7 @@ class ReceivedLogTest {
             next.append(ByteBuffer.wrap(new byte[] {2}));
             former.close();
 
-            assertThatThrownBy(() -> former.read(0, ByteBuffer.allocate(1))).hasMessageContaining("given up");
+            assertThatThrownBy(() -> former.read(0, ByteBuffer.allocate(1))).hasMessageContaining("abandoned");
             assertThat(next.read(0, ByteBuffer.allocate(1))).isEqualTo(1);
         }
     }
