@@ -193,8 +193,12 @@
           <execution>
             <goals><goal>test-jar</goal></goals>
             <configuration>
-              <!-- Not the settings of this module's tests. -->
-              <includes><include>io/granary/**</include></includes>
+              <!-- Of the resources, only those that register GenerousWaits. -->
+              <includes>
+                <include>io/granary/**</include>
+                <include>junit-platform.properties</include>
+                <include>META-INF/services/*</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

@@ -58,7 +58,7 @@ final class IdleNodeTest {
 
     private void awaitRest() {
         AtomicLong seen = new AtomicLong(-1);
-        await().atMost(Duration.ofSeconds(30)).during(Duration.ofMillis(500)).until(() -> {
+        await().during(Duration.ofMillis(500)).until(() -> {
             long now = cycles();
             return seen.getAndSet(now) == now;
         });

@@ -1,5 +1,6 @@
 package io.granary.node;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,7 +27,6 @@ class StopUnderLoadTest {
 
     private static final int CLIENTS = 4;
     private static final int REPLIES_BEFORE = 200;
-    private static final int SECONDS_MAX = 30;
 
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
@@ -45,7 +45,7 @@ class StopUnderLoadTest {
                 }
                 await().until(() -> replies.get() >= REPLIES_BEFORE);
             }
-            clients.forEach(client -> client.orTimeout(SECONDS_MAX, TimeUnit.SECONDS).join());
+            clients.forEach(client -> client.orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS).join());
             assertThat(replies.get()).isGreaterThanOrEqualTo(REPLIES_BEFORE);
         }
     }

@@ -1,5 +1,6 @@
 package io.granary.testing;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static io.granary.testing.EchoProgram.IN_CELERY;
 import static io.granary.testing.EchoProgram.IN_GO;
 import static io.granary.testing.EchoProgram.IN_JAVASCRIPT;
@@ -54,7 +55,6 @@ class ClientsPageTest {
     private static final Path CLIENTS = Path.of("../docs/operating/clients.md");
     private static final Pattern BLOCK = Pattern.compile("(?:<!-- client: (\\S+) -->\n)?```\\w+\n(.*?)```", Pattern.DOTALL);
     private static final int KEYS = 20;
-    private static final int SECONDS_MAX = 60;
     /** Includes the compilation of the Go programs. */
     private static final Duration START_MAX = Duration.ofMinutes(3);
     /** Half of the minute after which some clients reload the topology by default. */
@@ -127,7 +127,7 @@ class ClientsPageTest {
     void anUnconfirmedDepositIsRepeatedAndCountsOnce(TestCluster cluster) throws Exception {
         EmbeddedNode primary = cluster.primaryOf("ada");
         EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
-        try (Accounts accounts = accounts(cluster); Jedis operator = new Jedis("127.0.0.1", primary.port(), SECONDS_MAX * 1000)) {
+        try (Accounts accounts = accounts(cluster); Jedis operator = new Jedis("127.0.0.1", primary.port(), TIMEOUT_MS)) {
             accounts.deposit("ada", "first", 100);
             operator.configResetStat();
             FutureTask<String> balance = new FutureTask<>(() -> {
@@ -137,12 +137,11 @@ class ClientsPageTest {
             });
             Thread.ofPlatform().start(balance);
 
-            await().atMost(SECONDS_MAX, TimeUnit.SECONDS)
-                    .untilAsserted(() -> assertThat(operator.info("errorstats")).contains("errorstat_UNCONFIRMED"));
+            await().untilAsserted(() -> assertThat(operator.info("errorstats")).contains("errorstat_UNCONFIRMED"));
             assertThat(balance).isNotDone();
             cluster.heal();
 
-            assertThat(balance.get(SECONDS_MAX, TimeUnit.SECONDS)).isEqualTo("120");
+            assertThat(balance.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo("120");
         }
     }
 

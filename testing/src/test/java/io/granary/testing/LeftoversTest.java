@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -46,7 +45,7 @@ class LeftoversTest {
         run(count);
 
         // another thread for the checks would count as left behind
-        Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+        Awaitility.await().pollInSameThread().untilAsserted(() -> {
             assertThat(threads()).hasSizeLessThanOrEqualTo(threads.size());
             assertThat(openFiles()).isLessThanOrEqualTo(files);
         });

@@ -33,7 +33,7 @@ class MonitoringTest {
 
     private static final Path FILES = Path.of("..", "deploy", "monitoring");
     private static final ConditionFactory SOON =
-            await().atMost(Duration.ofSeconds(60)).pollInterval(Duration.ofMillis(250)).ignoreExceptionsInstanceOf(IOException.class);
+            await().pollInterval(Duration.ofMillis(250)).ignoreExceptionsInstanceOf(IOException.class);
     private static final String KEY = "key";
 
     private final Map<EmbeddedNode, String> targets = new HashMap<>();

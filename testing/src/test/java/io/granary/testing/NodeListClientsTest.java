@@ -1,5 +1,6 @@
 package io.granary.testing;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -49,7 +49,6 @@ import redis.clients.jedis.Jedis;
 @Tag("system")
 class NodeListClientsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String BLOCK = "```haproxy\n";
     private static final int JOBS_PER_STEP = 100;
     private static final int BACKLOG = 20;
@@ -101,13 +100,13 @@ class NodeListClientsTest {
 
         void awaitJobs() {
             int wanted = finished.get() + JOBS_PER_STEP;
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(finished).as("%s", this).hasValueGreaterThan(wanted));
+            await().untilAsserted(() -> assertThat(finished).as("%s", this).hasValueGreaterThan(wanted));
         }
 
         @Override
         public void close() {
             running = false;
-            await().atMost(TIMEOUT).until(() -> !thread.isAlive());
+            await().until(() -> !thread.isAlive());
         }
 
         @Override
@@ -159,7 +158,7 @@ class NodeListClientsTest {
                     Files.writeString(directory.resolve("haproxy.cfg"), recipe(front, ports)).toString())
                     .redirectErrorStream(true).redirectOutput(log.toFile()).start();
             try {
-                await().atMost(TIMEOUT).until(() -> Files.readString(log).lines().filter(line -> line.contains("is DOWN")).count() >= 2);
+                await().until(() -> Files.readString(log).lines().filter(line -> line.contains("is DOWN")).count() >= 2);
                 int primary = ports.get(cluster.nodes().indexOf(cluster.primaryOf("")));
                 String list = Stream.concat(Stream.of(primary), ports.stream()).distinct().map(String::valueOf)
                         .collect(Collectors.joining(","));
@@ -194,7 +193,7 @@ class NodeListClientsTest {
         cluster.kill(primary);
         applications.forEach(Application::awaitJobs);
         applications.forEach(application -> application.producing = false);
-        await().atMost(TIMEOUT).untilAsserted(() -> applications.forEach(
+        await().untilAsserted(() -> applications.forEach(
                 application -> assertThat(application.pending).as("the accepted jobs that %s has not run", application).isEmpty()));
     }
 
@@ -208,7 +207,7 @@ class NodeListClientsTest {
     }
 
     private static Link jedis(int port) {
-        Jedis jedis = new Jedis("127.0.0.1", port, (int) TIMEOUT.toMillis());
+        Jedis jedis = new Jedis("127.0.0.1", port, TIMEOUT_MS);
         return new Link(job -> jedis.lpush("jedis", job), () -> {
             List<String> popped = jedis.brpop(1, "jedis");
             return popped == null ? null : popped.getLast();

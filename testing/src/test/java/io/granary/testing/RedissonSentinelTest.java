@@ -1,11 +1,11 @@
 package io.granary.testing;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -20,7 +20,6 @@ import org.redisson.config.SubscriptionMode;
 @Tag("system")
 class RedissonSentinelTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     /** A key in slot 0. */
     private static final String KEY = "";
 
@@ -32,9 +31,9 @@ class RedissonSentinelTest {
                 RQueue<String> jobs = redisson.getQueue("jobs");
                 jobs.add("first");
                 cluster.failover(cluster.replicasOf(cluster.primaryOf(KEY)).getFirst());
-                await().atMost(TIMEOUT).ignoreExceptions().until(() -> jobs.add("second"));
+                await().ignoreExceptions().until(() -> jobs.add("second"));
                 cluster.kill(cluster.primaryOf(KEY));
-                await().atMost(TIMEOUT).ignoreExceptions().until(() -> jobs.add("third"));
+                await().ignoreExceptions().until(() -> jobs.add("third"));
                 assertThat(jobs.readAll()).containsSubsequence("first", "second", "third");
             } finally {
                 redisson.shutdown();

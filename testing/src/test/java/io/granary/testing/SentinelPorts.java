@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
-import java.time.Duration;
 import java.util.List;
 import redis.clients.jedis.Jedis;
 
@@ -16,7 +15,7 @@ record SentinelPorts(List<Integer> standalone, List<Integer> sentinels) {
         SentinelPorts ports = new SentinelPorts(open(nodes, "standalone-port"), open(nodes, "sentinel-port"));
         for (int port : ports.sentinels) {
             try (Jedis sentinel = connect(port)) {
-                await().atMost(Duration.ofMinutes(1)).until(() -> sentinel.sentinelSentinels("mymaster").size() == nodes.size() - 1);
+                await().until(() -> sentinel.sentinelSentinels("mymaster").size() == nodes.size() - 1);
             }
         }
         return ports;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,8 +19,6 @@ import redis.clients.jedis.resps.LibraryInfo;
         directives = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"})
 @Tag("system")
 class SharedStateTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final TestCluster cluster;
 
@@ -40,7 +37,7 @@ class SharedStateTest {
     }
 
     private static void awaitResult(EmbeddedNode node, String function, String result) {
-        await().atMost(PATIENCE).ignoreExceptions().until(
+        await().ignoreExceptions().until(
                 () -> on(node, client -> client.fcall(function, List.of(), List.of())), result::equals);
     }
 
@@ -69,7 +66,7 @@ class SharedStateTest {
     }
 
     private void awaitOneState() {
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(
+        await().ignoreExceptions().untilAsserted(
                 () -> assertThat(cluster.nodes()).extracting(SharedStateTest::state).containsOnly(state(cluster.nodes().getFirst())));
     }
 
@@ -98,7 +95,7 @@ class SharedStateTest {
 
         cluster.heal();
         cluster.awaitOk();
-        await().atMost(PATIENCE).until(() -> users(one), users -> !users.contains("gone"));
+        await().until(() -> users(one), users -> !users.contains("gone"));
         awaitOneState();
 
         // the later change of each user, library and setting has won, and what only one side has changed is there

@@ -1,5 +1,6 @@
 package io.granary.testing;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +29,6 @@ import redis.clients.jedis.params.SetParams;
 @GranaryTest(directives = {"--appendonly", "yes", "--appendfsync", "always", "--cluster-node-timeout", "60000"})
 class TestClusterTest {
 
-    private static final int TIMEOUT_MS = 60_000;
     /** After a failed request, Jedis sleeps for a part of this time. */
     private static final Duration RETRIES = Duration.ofSeconds(30);
 

@@ -1,5 +1,6 @@
 package io.granary.testing;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.ClusterPlan;
@@ -12,8 +13,6 @@ import redis.clients.jedis.Jedis;
 @Tag("system")
 @GranaryTest(primaries = 1, replicasEach = 2, voters = true, directives = {"--cluster-node-timeout", "60000"})
 class ThreeNodesTest {
-
-    private static final int TIMEOUT_MS = 60_000;
 
     @Test
     void twoReplicasElectOneOfThem(TestCluster cluster) {

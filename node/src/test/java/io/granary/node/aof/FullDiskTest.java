@@ -17,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -155,7 +154,7 @@ class FullDiskTest {
             assertThat(client.ask("CLIENT", "PAUSE", "3600000", "WRITE").text()).isEqualTo("OK");
             RedisCli.run("-p", Integer.toString(node.port()), "--rdb", otherDisk.resolve("dump.rdb").toString());
             client.configure("appendonly", "no");
-            await().atMost(Duration.ofSeconds(30)).until(() -> info(client, "aof_last_write_status").equals("ok"));
+            await().until(() -> info(client, "aof_last_write_status").equals("ok"));
             Folders.delete(folder.resolve("appendonlydir"));
             client.configure("appendonly", "yes");
             await().untilAsserted(() -> assertThat(client.ask("INFO", "persistence").text())

@@ -1,5 +1,6 @@
 package io.granary.node.aof;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -17,7 +18,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -121,7 +121,7 @@ class LogWriterTest {
                 log, IncrementFile.create(disk.disk(), folder.resolve("f.2.incr.aof")), log.reader(log.offset()), ID, -1, false);
         long end = set("k");
         log.giveUp("2".repeat(40));
-        assertThat(assertTimeoutPreemptively(Duration.ofSeconds(10), () -> copy.copy(end, 0))).isFalse();
+        assertThat(assertTimeoutPreemptively(TIMEOUT, () -> copy.copy(end, 0))).isFalse();
         copy.close();
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +36,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(OS.LINUX)
 class GatheredRepliesTest {
 
-    private static final int TIMEOUT_MS = 20_000;
     private static final int SOCKET_BYTES = 20_000;
 
     private final LoopBuffers buffers = new LoopBuffers(ByteBufAllocator.DEFAULT);

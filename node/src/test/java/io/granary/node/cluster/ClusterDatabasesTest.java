@@ -7,7 +7,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -19,8 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients can do with the databases of a cluster, as in Valkey 9: {@code cluster-databases}. */
 class ClusterDatabasesTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static EmbeddedCluster cluster;
 
@@ -130,7 +127,7 @@ class ClusterDatabasesTest {
     void aBlockedClientWaitsForTheKeyOfItsDatabase() {
         try (Connection waiting = client(3); Connection other = client(0)) {
             waiting.request("BLPOP", "list", "30");
-            await().atMost(TIMEOUT).until(() -> other.cli("INFO", "clients").contains("blocked_clients:1"));
+            await().until(() -> other.cli("INFO", "clients").contains("blocked_clients:1"));
             other.cli("RPUSH", "list", "of 0");
             other.cli("SELECT", "3");
             other.cli("RPUSH", "list", "of 3");

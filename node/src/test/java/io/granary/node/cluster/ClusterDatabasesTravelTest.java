@@ -17,7 +17,6 @@ import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.kit.Connection;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +28,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("system")
 class ClusterDatabasesTravelTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String[] FOUR = {"--cluster-databases", "4"};
 
     /** Writes a string and a large list into each database. All keys lie in slot 0, beside one of the standalone server. */
@@ -72,11 +70,11 @@ class ClusterDatabasesTravelTest {
             try (Connection standalone = Connection.raw(StandalonePorts.open(node)); Connection operator = Connection.raw(node.port())) {
                 assertThat(standalone.cli("SET", "own", "standalone")).isEqualTo("OK");
                 operator.cli("BGREWRITEAOF");
-                await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                await().until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
                 operator.cli("SELECT", "3");
                 operator.cli("SET", "late", "1");
                 operator.cli("DEL", "late");
-                await().atMost(TIMEOUT).until(() -> appendOnly.equals("yes") || operator.cli("SAVE").equals("OK"));
+                await().until(() -> appendOnly.equals("yes") || operator.cli("SAVE").equals("OK"));
             }
             node.stop();
             refuseFewerDatabases(cluster, appendOnly);
@@ -127,12 +125,12 @@ class ClusterDatabasesTravelTest {
             smaller.start();
             try (Connection same = Connection.raw(node.port())) {
                 same.cli("READONLY");
-                await().atMost(TIMEOUT).until(() -> same.cli("GET", "k").equals("\"stays\""));
+                await().until(() -> same.cli("GET", "k").equals("\"stays\""));
                 if (index == 1) {
                     client.cli("SELECT", "1");
                     client.cli("SET", "k", "arrives");
                     same.cli("SELECT", "1");
-                    await().atMost(TIMEOUT).until(() -> same.cli("GET", "k").equals("\"arrives\""));
+                    await().until(() -> same.cli("GET", "k").equals("\"arrives\""));
                 }
             } finally {
                 smaller.stop();
@@ -142,8 +140,8 @@ class ClusterDatabasesTravelTest {
 
     private static void rewrite(int port) {
         try (Connection operator = Connection.raw(port)) {
-            await().atMost(TIMEOUT).until(() -> operator.cli("BGREWRITEAOF").contains("started"));
-            await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+            await().until(() -> operator.cli("BGREWRITEAOF").contains("started"));
+            await().until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
         }
     }
 
@@ -160,7 +158,7 @@ class ClusterDatabasesTravelTest {
                 client.cli("SET", "{06S}late", "1");
                 assertThat(operator.cli("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
                 client.cli("DEL", "{06S}late");
-                await().atMost(TIMEOUT).until(() -> client.cli("WAIT", "1", "1000").equals("(integer) 1"));
+                await().until(() -> client.cli("WAIT", "1", "1000").equals("(integer) 1"));
             }
             cluster.node(0).stop();
             await().until(() -> replica.view().myself().isPrimary());
@@ -178,13 +176,13 @@ class ClusterDatabasesTravelTest {
             Writer writer = new Writer(0, number -> List.of("RPUSH", "{06S}written", number))
                     .start(ClusterConnection.to(List.of(source.port()), Connection::raw, "SELECT", "2"));
             try (writer; Connection operator = Connection.raw(source.port())) {
-                await().atMost(TIMEOUT).until(writer.advancesBy(100));
+                await().until(writer.advancesBy(100));
                 assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
-                await().atMost(TIMEOUT).until(() -> source.view().owner(0).id().equals(target.id()));
-                await().atMost(TIMEOUT).until(writer.advancesBy(100));
+                await().until(() -> source.view().owner(0).id().equals(target.id()));
+                await().until(writer.advancesBy(100));
                 writer.stop();
                 assertThat(writer.errors()).allMatch(error -> error.startsWith("MOVED"));
-                await().atMost(TIMEOUT).until(() -> !operator.cli("INFO", "keyspace").contains("db"));
+                await().until(() -> !operator.cli("INFO", "keyspace").contains("db"));
             }
             try (Connection client = Connection.raw(target.port())) {
                 client.cli("SELECT", "2");
@@ -206,11 +204,11 @@ class ClusterDatabasesTravelTest {
             primary.cli("SELECT", "2");
             primary.cli("SET", "k", "v");
             assertThat(replica.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()))).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> replica.cli("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
-            await().atMost(TIMEOUT).until(() -> replica.cli("INFO", "replication").contains("master_link_status:down"));
+            await().until(() -> replica.cli("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
+            await().until(() -> replica.cli("INFO", "replication").contains("master_link_status:down"));
             assertThat(primary.cli("WAIT", "1", "500")).isEqualTo("(integer) 0");
             assertThat(primary.cli("DEL", "k")).isEqualTo("(integer) 1");
-            await().atMost(TIMEOUT).until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
+            await().until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
             assertThat(primary.cli("SET", "k", "v")).contains("does not have database 2").contains("cluster-databases");
             primary.cli("SELECT", "1");
             assertThat(primary.cli("SET", "k", "v")).isEqualTo("OK");
@@ -228,9 +226,9 @@ class ClusterDatabasesTravelTest {
             fill(cluster.node(0).port());
             target.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
             String id = other.node(0).id().hex();
-            await().atMost(TIMEOUT).until(
+            await().until(
                     () -> source.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id).equals("OK"));
-            await().atMost(TIMEOUT).until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
+            await().until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
             requireAll(cluster.node(0).port());
         }
     }

@@ -3,14 +3,11 @@ package io.granary.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** With DEBUG DROP-CLUSTER-PACKET-FILTER, a node ignores one type of message until the filter is removed. */
-@ExtendWith(GenerousWaits.class)
 class DroppedMessagesTest {
 
     private static final String MEET = "2";

@@ -53,7 +53,7 @@ final class IdleBusTest {
 
     private static void awaitCalm(CountedTicks replication) {
         AtomicInteger seen = new AtomicInteger(-1);
-        await().atMost(Duration.ofSeconds(30)).during(Duration.ofMillis(4 * TICK_MS)).until(() -> {
+        await().during(Duration.ofMillis(4 * TICK_MS)).until(() -> {
             int now = replication.ticks.get();
             return seen.getAndSet(now) == now;
         });

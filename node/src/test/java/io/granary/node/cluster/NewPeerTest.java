@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NewPeerTest {
 
     private static final int BUS_PORT_OFFSET = 10_000;
-    private static final int TIMEOUT_MS = 10_000;
 
     @ParameterizedTest
     @ValueSource(ints = {10, 2 * BusLink.UNKNOWN_PAYLOAD_BYTES_MAX})

@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,6 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.wire.BusEncoder;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.TestNode;
 import io.granary.node.system.VersionFloor;
 import io.granary.slots.SlotSet;
@@ -19,14 +19,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A node refuses the bus messages of Granary releases before 0.6.0. */
-@ExtendWith(GenerousWaits.class)
 class VersionFloorTest {
 
     private static final int BUS_PORT_OFFSET = 10_000;
-    private static final int TIMEOUT_MS = 10_000;
     /** The offset of the stamp's version in a frame. It is 1 up to release 0.5.0, and 2 in 0.6.0. */
     private static final int STAMP_VERSION_AT = 2244;
     private static final NodeId STRANGER = new NodeId("a".repeat(NodeId.LENGTH));

@@ -8,7 +8,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.OneRequest;
 import io.granary.resp.Frame;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
@@ -56,7 +55,7 @@ final class VotersCommandTest {
     }
 
     private static void soon(Callable<Boolean> condition) {
-        await().atMost(Duration.ofSeconds(30)).until(condition);
+        await().until(condition);
     }
 
     private static boolean takesAWrite(EmbeddedNode node) {

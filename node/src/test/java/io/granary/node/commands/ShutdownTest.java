@@ -1,5 +1,7 @@
 package io.granary.node.commands;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -62,7 +64,7 @@ class ShutdownTest {
         command.addAll(List.of(directives));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         // the timeout of a test does not end its wait for output
-        var _ = process.onExit().orTimeout(60, TimeUnit.SECONDS).exceptionally(_ -> process.destroyForcibly());
+        var _ = process.onExit().orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS).exceptionally(_ -> process.destroyForcibly());
         awaitOutput(process, "Ready to accept connections tcp");
         return process;
     }
@@ -77,7 +79,7 @@ class ShutdownTest {
     }
 
     private static void awaitEnd(Process process) throws InterruptedException {
-        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(TIMEOUT)).isTrue();
         assertThat(process.exitValue()).isZero();
         assertThat(process.inputReader().lines()).anyMatch(each -> each.contains("bye bye..."));
     }

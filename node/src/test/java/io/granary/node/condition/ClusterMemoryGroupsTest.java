@@ -11,7 +11,6 @@ import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Tag;
@@ -65,7 +64,7 @@ class ClusterMemoryGroupsTest {
                     String id = other.ask("CLUSTER", "MYID").text();
                     String last = Integer.toString(Slot.COUNT / 3 - 1);
                     assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", last, "NODE", id).text()).isEqualTo("OK");
-                    await().atMost(Duration.ofMinutes(2)).until(() -> {
+                    await().until(() -> {
                         for (int i = 0; i < 1_000; i++) {
                             assertThat(client.callUntilServed(key(i), "SET", key(i), "w".repeat(1_000))).isNotNull();
                         }

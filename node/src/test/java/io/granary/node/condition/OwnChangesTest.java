@@ -1,5 +1,6 @@
 package io.granary.node.condition;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.condition.ClientDelays.PausePurpose;
@@ -9,8 +10,6 @@ import org.junit.jupiter.api.Test;
 
 /** What a node changes by itself waits while writes are paused. */
 class OwnChangesTest {
-
-    private static final int PATIENCE_S = 30;
 
     private final NodeCondition condition = new NodeCondition();
     private final OwnChanges changes = new OwnChanges(condition);
@@ -23,7 +22,7 @@ class OwnChangesTest {
         assertThat(changes.begin()).isFalse();
         assertThat(settled).isNotDone();
         changes.end();
-        settled.get(PATIENCE_S, TimeUnit.SECONDS);
+        settled.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     @Test
@@ -32,10 +31,10 @@ class OwnChangesTest {
         CompletableFuture<Boolean> later = CompletableFuture.supplyAsync(changes::await);
         assertThat(later).isNotDone();
         condition.delays().resume(PausePurpose.FAILOVER);
-        assertThat(later.get(PATIENCE_S, TimeUnit.SECONDS)).isTrue();
+        assertThat(later.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
         condition.delays().pause(PausePurpose.SHUTDOWN, false, Long.MAX_VALUE);
         CompletableFuture<Boolean> never = CompletableFuture.supplyAsync(changes::await);
         changes.close();
-        assertThat(never.get(PATIENCE_S, TimeUnit.SECONDS)).isFalse();
+        assertThat(never.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isFalse();
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
@@ -91,7 +92,7 @@ class TransferStressTest {
                 clients.add(threads.submit(client));
             }
             for (Future<Void> client : clients) {
-                client.get(60, TimeUnit.SECONDS);
+                client.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
             }
         }
     }

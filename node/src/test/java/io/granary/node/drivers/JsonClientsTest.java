@@ -1,5 +1,6 @@
 package io.granary.node.drivers;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,10 +40,9 @@ class JsonClientsTest {
 
     private static final int DOCUMENTS = 30;
     private static final long PAUSE_NANOS = 1_000_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** How long a client waits for a primary that has failed. It is long enough for a busy machine. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
     /** What the test asks of each client. */
     private interface Client extends AutoCloseable {
@@ -78,11 +78,11 @@ class JsonClientsTest {
             NodeId lost = victim.id();
             victim.stop();
             EmbeddedNode witness = cluster.node(4);
-            await().atMost(PATIENCE).until(() -> witness.view().ok() && !witness.view().owner(0).id().equals(lost));
+            await().until(() -> witness.view().ok() && !witness.view().owner(0).id().equals(lost));
             awaitMore();
             writing.set(false);
             for (Thread thread : threads) {
-                assertThat(thread.join(PATIENCE)).isTrue();
+                assertThat(thread.join(TIMEOUT)).isTrue();
             }
             for (Client client : clients) {
                 acknowledged.forEach((key, numbers) -> assertThat(client.numbers(key)).as(key).containsAll(numbers));
@@ -95,7 +95,7 @@ class JsonClientsTest {
     private void awaitMore() {
         Map<String, Integer> before = new ConcurrentHashMap<>();
         acknowledged.forEach((key, numbers) -> before.put(key, numbers.size()));
-        await().atMost(PATIENCE).until(() -> acknowledged.size() == 3 * DOCUMENTS && acknowledged.entrySet().stream()
+        await().until(() -> acknowledged.size() == 3 * DOCUMENTS && acknowledged.entrySet().stream()
                 .allMatch(entry -> entry.getValue().size() > before.getOrDefault(entry.getKey(), 0) + 3));
     }
 
@@ -157,7 +157,7 @@ class JsonClientsTest {
 
         Lettuce(int port) {
             client = RedisClusterClient.create(
-                    RedisURI.Builder.redis("127.0.0.1", port).withTimeout(TIMEOUT).build());
+                    RedisURI.Builder.redis("127.0.0.1", port).withTimeout(COMMAND_TIMEOUT).build());
             client.setOptions(ClusterClientOptions.builder().topologyRefreshOptions(
                     ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofMillis(500)).build()).build());
             connection = client.connect();
@@ -195,7 +195,7 @@ class JsonClientsTest {
             ClusterClientOptions options = ClusterClientOptions.builder().topologyRefreshOptions(
                     ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofMillis(500)).build()).build();
             factory = new LettuceConnectionFactory(new RedisClusterConfiguration(List.of("127.0.0.1:" + port)),
-                    LettuceClientConfiguration.builder().commandTimeout(TIMEOUT).clientOptions(options).build());
+                    LettuceClientConfiguration.builder().commandTimeout(COMMAND_TIMEOUT).clientOptions(options).build());
             factory.afterPropertiesSet();
             factory.start();
             template = RedisJsonTemplate.create(factory);

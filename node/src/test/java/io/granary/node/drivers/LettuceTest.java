@@ -1,5 +1,7 @@
 package io.granary.node.drivers;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,8 +46,6 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("system")
 class LettuceTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final List<String> keys = SlotKeys.all();
 
     private EmbeddedCluster cluster;
@@ -77,7 +77,7 @@ class LettuceTest {
     }
 
     private static RedisURI uri(int port) {
-        return RedisURI.builder().withHost("127.0.0.1").withPort(port).withTimeout(PATIENCE).build();
+        return RedisURI.builder().withHost("127.0.0.1").withPort(port).withTimeout(TIMEOUT).build();
     }
 
     @Test
@@ -106,7 +106,7 @@ class LettuceTest {
             replies.add(async.get(keys.get(slot)));
         }
         all.addAll(replies);
-        assertThat(LettuceFutures.awaitAll(PATIENCE, all.toArray(RedisFuture[]::new))).isTrue();
+        assertThat(LettuceFutures.awaitAll(TIMEOUT, all.toArray(RedisFuture[]::new))).isTrue();
         for (int slot = 0; slot < Slot.COUNT; slot++) {
             assertThat(replies.get(slot).toCompletableFuture().join()).isEqualTo("value " + slot);
         }
@@ -221,7 +221,7 @@ class LettuceTest {
             counts.add(async.incr("{order}"));
         }
         for (int i = 0; i < counts.size(); i++) {
-            assertThat(counts.get(i).get(30, TimeUnit.SECONDS)).isEqualTo(i + 1);
+            assertThat(counts.get(i).get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo(i + 1);
         }
     }
 }

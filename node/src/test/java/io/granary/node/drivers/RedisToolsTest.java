@@ -1,5 +1,6 @@
 package io.granary.node.drivers;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("system")
 class RedisToolsTest {
-
-    private static final int SECONDS_MAX = 60;
 
     @TempDir
     private Path folder;
@@ -57,7 +55,7 @@ class RedisToolsTest {
             Path out = folder.resolve("out");
             Process process = new ProcessBuilder(command).redirectInput(in.toFile()).redirectOutput(out.toFile())
                     .redirectErrorStream(true).start();
-            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT)) {
                 process.destroyForcibly();
                 throw new AssertionError(List.of(command) + " did not end: " + Files.readString(out));
             }

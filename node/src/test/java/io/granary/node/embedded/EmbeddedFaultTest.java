@@ -7,7 +7,6 @@ import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** An embedded node has no log, but does not keep an internal fault to itself. */
@@ -25,7 +24,7 @@ class EmbeddedFaultTest {
 
             client.request("DEBUG", "PANIC");
 
-            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(printed.toString(StandardCharsets.UTF_8))
+            await().untilAsserted(() -> assertThat(printed.toString(StandardCharsets.UTF_8))
                     .contains(name, "internal fault", "java.lang.AssertionError: called by DEBUG PANIC"));
         } finally {
             System.setErr(original);

@@ -41,7 +41,7 @@ final class FailoverRedirectsTest {
                     other.ask("READONLY");
                     CompletableFuture<Frame> busy = CompletableFuture.supplyAsync(() -> other.ask("EVAL_RO", BUSY, "1", "{Qi}"), THREADS);
                     // a busy machine may need several attempts
-                    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(FAILOVER_MS))
+                    await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(FAILOVER_MS))
                             .until(() -> {
                                 operator.ask("CLUSTER", "FAILOVER");
                                 return busy.isDone() && successor.view().myself().isPrimary();

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ChangesWithoutClientsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 2000;
     private static final String FILL = "for i = 1, " + KEYS + " do redis.call('SET', KEYS[1] .. i, 'value') end";
     /** The slot of the tag {@code {06S}}. */
@@ -58,7 +57,7 @@ class ChangesWithoutClientsTest {
 
     /** Polls without pauses, because the regular write of the file would soon hide a missing one. */
     private static ConditionFactory atOnce() {
-        return await().atMost(TIMEOUT).pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofNanos(1));
+        return await().pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofNanos(1));
     }
 
     private static boolean isRunning(Connection client) {
@@ -109,7 +108,7 @@ class ChangesWithoutClientsTest {
             target.start();
 
             try (Connection client = Connection.to(target.port())) {
-                await().atMost(TIMEOUT).until(() -> serves(client));
+                await().until(() -> serves(client));
                 assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
             }
         }
@@ -151,9 +150,9 @@ class ChangesWithoutClientsTest {
 
             assertThat(source.view().importing()).isEmpty();
             try (Connection client = Connection.to(source.port())) {
-                await().atMost(TIMEOUT).until(() -> client.ask("DBSIZE").text().equals("0"));
+                await().until(() -> client.ask("DBSIZE").text().equals("0"));
             }
-            await().atMost(TIMEOUT).until(() -> !Files.exists(nodesFile.resolveSibling("nodes.conf.lost")));
+            await().until(() -> !Files.exists(nodesFile.resolveSibling("nodes.conf.lost")));
         }
     }
 
@@ -166,7 +165,7 @@ class ChangesWithoutClientsTest {
             try (Connection client = Connection.to(source.port())) {
                 client.ask("MSET", "{06S}1", "value", "{06S}2", "value");
                 client.ask("BGREWRITEAOF");
-                await().atMost(TIMEOUT).until(() -> client.ask("INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
+                await().until(() -> client.ask("INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
             }
             source.stop();
             try (Connection client = Connection.to(target.port())) {
@@ -177,7 +176,7 @@ class ChangesWithoutClientsTest {
             assertThat(source.view().isMine(0)).isFalse();
             assertThat(source.view().importing()).isEmpty();
             try (Connection client = Connection.to(source.port())) {
-                await().atMost(TIMEOUT).until(() -> client.ask("DBSIZE").text().equals("0"));
+                await().until(() -> client.ask("DBSIZE").text().equals("0"));
             }
         }
     }

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.NotYetConnectedException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -112,8 +111,8 @@ class NodeThreadsTest {
             first.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             second.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary.port()));
             String id = first.ask("CLUSTER", "MYID").text();
-            await().atMost(Duration.ofMinutes(1)).until(() -> second.cli("CLUSTER", "REPLICATE", id).equals("OK"));
-            await().atMost(Duration.ofMinutes(1)).until(() -> second.ask("INFO", "replication").text().contains("master_link_status:up"));
+            await().until(() -> second.cli("CLUSTER", "REPLICATE", id).equals("OK"));
+            await().until(() -> second.ask("INFO", "replication").text().contains("master_link_status:up"));
             replica.node().replication().onRoleChange(this::fail);
 
             second.send("CLUSTER FAILOVER TAKEOVER\r\n");

@@ -1,22 +1,19 @@
 package io.granary.node.kit;
 
+import io.granary.slots.kit.Timeouts;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/**
- * Sets how long tests wait for an expected event, and how often they look for it. The limit is so high that tests do not fail just because
- * the machine is busy.
- */
+/** Sets the timeout and the poll interval of {@code await()}. JUnit applies it to all tests of this module and of the modules above. */
 public final class GenerousWaits implements BeforeAllCallback {
 
-    private static final Duration LONGEST = Duration.ofSeconds(30);
     private static final Duration INTERVAL = Duration.ofMillis(10);
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        Awaitility.setDefaultTimeout(LONGEST);
+        Awaitility.setDefaultTimeout(Timeouts.TIMEOUT);
         Awaitility.setDefaultPollInterval(INTERVAL);
     }
 }

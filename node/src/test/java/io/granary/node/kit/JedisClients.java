@@ -1,5 +1,7 @@
 package io.granary.node.kit;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.Set;
@@ -12,7 +14,7 @@ import redis.clients.jedis.RedisClusterClient;
 /** Clients of Jedis for a port of this machine. They wait for a reply as long as a {@link Connection}; the default is only two seconds. */
 public final class JedisClients {
 
-    private static final int TIMEOUT_MS = 30_000;
+    private static final Duration RETRIES = Duration.ofSeconds(30);
 
     private JedisClients() {}
 
@@ -31,6 +33,6 @@ public final class JedisClients {
     /** Before its last attempt, Jedis sleeps for a random part of the time for all attempts. By default, that is five timeouts. */
     public static RedisClusterClient ofCluster(int port) {
         return RedisClusterClient.builder().nodes(Set.of(new HostAndPort("127.0.0.1", port)))
-                .maxTotalRetriesDuration(Duration.ofMillis(TIMEOUT_MS)).clientConfig(config().build()).build();
+                .maxTotalRetriesDuration(RETRIES).clientConfig(config().build()).build();
     }
 }

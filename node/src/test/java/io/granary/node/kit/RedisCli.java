@@ -1,17 +1,16 @@
 package io.granary.node.kit;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** The real redis-cli. */
 public final class RedisCli {
-
-    private static final int CLI_SECONDS_MAX = 120;
 
     private RedisCli() {}
 
@@ -23,7 +22,7 @@ public final class RedisCli {
             Process cli = new ProcessBuilder(command).redirectErrorStream(true).start();
             cli.getOutputStream().close();
             byte[] output = cli.getInputStream().readAllBytes();
-            if (!cli.waitFor(CLI_SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!cli.waitFor(TIMEOUT)) {
                 cli.destroyForcibly();
                 throw new IllegalStateException("redis-cli does not end: " + command);
             }

@@ -103,8 +103,7 @@ public final class SharedServer<T extends AutoCloseable> implements BeforeEachCa
     private static void reset(int port, Map<String, String> wanted) {
         try (Connection node = connect(port)) {
             // the node may not have noticed yet that the clients of the last test are gone
-            await().atMost(Duration.ofSeconds(30)).pollDelay(Duration.ZERO)
-                    .until(() -> node.ask("CLIENT", "LIST").text().lines().count() == 1);
+            await().pollDelay(Duration.ZERO).until(() -> node.ask("CLIENT", "LIST").text().lines().count() == 1);
             Map<String, String> found = directives(node);
             wanted.forEach((name, value) -> {
                 if (!value.equals(found.get(name))) {

@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -71,7 +72,7 @@ class BytePipeTest {
             }
         });
         pipe.write(bytes(5));
-        assertThat(read.get(10, TimeUnit.SECONDS)).isEqualTo(5);
+        assertThat(read.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo(5);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
@@ -13,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClientListenerTest {
 
     private static final int CHANGES = 20_000;
-    private static final int SECONDS_MAX = 20;
 
     @ParameterizedTest
     @ValueSource(strings = {"1", "2"})
@@ -37,7 +37,7 @@ class ClientListenerTest {
         try (Connection wire = Connection.raw(node)) {
             wire.send("CONFIG SET tcp-keepalive 60\r\nCONFIG SET tcp-keepalive 61\r\n".repeat(CHANGES));
             assertThat(wire.frame().text()).isEqualTo("OK");
-            CompletableFuture.runAsync(node::close).orTimeout(SECONDS_MAX, TimeUnit.SECONDS).join();
+            CompletableFuture.runAsync(node::close).orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
         }
     }
 }

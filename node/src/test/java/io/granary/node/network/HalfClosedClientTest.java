@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
@@ -17,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HalfClosedClientTest {
 
     private static final int CLIENTS = 20;
-    private static final int PATIENCE_MS = 20_000;
 
     @TempDir
     private Path folder;
@@ -25,7 +25,7 @@ class HalfClosedClientTest {
     /** Sends the requests, closes this side, and reads until the node closes the other one. */
     private static String exchange(TestNode node, String requests) throws IOException {
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
-            client.setSoTimeout(PATIENCE_MS);
+            client.setSoTimeout(TIMEOUT_MS);
             client.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
             client.shutdownOutput();
             return new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);

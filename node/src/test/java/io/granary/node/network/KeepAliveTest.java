@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.config.Configuration;
@@ -56,7 +57,7 @@ class KeepAliveTest {
         accepted = new CompletableFuture<>();
         InetSocketAddress address = (InetSocketAddress) listening.localAddress();
         try (Socket _ = new Socket(address.getAddress(), address.getPort())) {
-            Channel client = accepted.get(10, TimeUnit.SECONDS);
+            Channel client = accepted.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
             assertThat(client.config().getOption(ChannelOption.SO_KEEPALIVE)).isEqualTo(on);
             assertThat(client.config().getOption(EpollChannelOption.TCP_KEEPIDLE)).isEqualTo(idleSeconds);
             assertThat(client.config().getOption(EpollChannelOption.TCP_KEEPINTVL)).isEqualTo(intervalSeconds);

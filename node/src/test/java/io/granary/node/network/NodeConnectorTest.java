@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -42,8 +43,8 @@ class NodeConnectorTest {
         ChannelFuture connecting = NodeConnector.connect(connection.handler(new ChannelInboundHandlerAdapter()), ADDRESS, null);
         CountDownLatch ended = new CountDownLatch(1);
         connecting.channel().closeFuture().addListener(_ -> ended.countDown());
-        assertTrue(ended.await(10, TimeUnit.SECONDS), "the channel ends");
-        assertTrue(connecting.await(10, TimeUnit.SECONDS));
+        assertTrue(ended.await(TIMEOUT_MS, TimeUnit.MILLISECONDS), "the channel ends");
+        assertTrue(connecting.await(TIMEOUT_MS, TimeUnit.MILLISECONDS));
         assertEquals("too many open files", connecting.cause().getMessage());
     }
 

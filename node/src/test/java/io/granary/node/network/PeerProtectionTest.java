@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,7 +42,7 @@ class PeerProtectionTest {
         Socket socket = new Socket();
         socket.bind(new InetSocketAddress(from, 0));
         socket.connect(new InetSocketAddress("127.0.0.1", port));
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout(TIMEOUT_MS);
         return socket;
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
@@ -18,7 +19,6 @@ class StoppedNodeTest {
     private static final int ROUNDS = 10;
     private static final int THREADS = 4;
     private static final int BEFORE = 5;
-    private static final int PATIENCE_MS = 10_000;
 
     /** Clients connect until the node refuses them. Those that it has accepted must not wait for ever. */
     @Test
@@ -47,7 +47,7 @@ class StoppedNodeTest {
         try {
             while (true) {
                 Socket client = new Socket(InetAddress.getLoopbackAddress(), port);
-                client.setSoTimeout(PATIENCE_MS);
+                client.setSoTimeout(TIMEOUT_MS);
                 synchronized (clients) {
                     clients.add(client);
                 }

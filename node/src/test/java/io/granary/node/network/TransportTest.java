@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -30,7 +31,6 @@ class TransportTest {
     private static final int ROUNDS = 60;
     private static final int LARGE_ROUNDS = 3;
     private static final int LARGE_BYTES_MAX = 600_000;
-    private static final int SECONDS_MAX = 60;
 
     @Test
     void nio() {
@@ -59,7 +59,7 @@ class TransportTest {
                 int number = i;
                 clients.add(CompletableFuture.runAsync(() -> talk(node, number), Thread::startVirtualThread));
             }
-            clients.forEach(client -> client.orTimeout(SECONDS_MAX, TimeUnit.SECONDS).join());
+            clients.forEach(client -> client.orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS).join());
         }
     }
 

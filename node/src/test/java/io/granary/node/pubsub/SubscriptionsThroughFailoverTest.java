@@ -1,6 +1,7 @@
 package io.granary.node.pubsub;
 
 import static io.granary.node.kit.OneRequest.cli;
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
@@ -35,8 +36,6 @@ import redis.clients.jedis.exceptions.JedisException;
 @Tag("system")
 class SubscriptionsThroughFailoverTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final Set<String> received = ConcurrentHashMap.newKeySet();
 
     @SuppressWarnings("NullAway.Init")
@@ -65,19 +64,19 @@ class SubscriptionsThroughFailoverTest {
      * gets a message again.
      */
     private void failOverUnder(String channel) {
-        await().atMost(PATIENCE).until(() -> running().anyMatch(node -> hasSubscriber(node, channel)));
+        await().until(() -> running().anyMatch(node -> hasSubscriber(node, channel)));
         EmbeddedNode node = running().filter(each -> hasSubscriber(each, channel)).findFirst().orElseThrow();
         if (!node.view().myself().isPrimary()) {
             cli(node, "CLUSTER", "FAILOVER");
-            await().atMost(PATIENCE).until(() -> node.view().myself().isPrimary());
+            await().until(() -> node.view().myself().isPrimary());
         }
         NodeId id = node.id();
         node.stop();
         EmbeddedNode other = running().findFirst().orElseThrow();
-        await().atMost(PATIENCE).until(() -> other.view().ok()
+        await().until(() -> other.view().ok()
                 && IntStream.range(0, Slot.COUNT).noneMatch(slot -> other.view().owner(slot).id().equals(id)));
         String message = "behind the failover of " + channel;
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             cli(other, "PUBLISH", channel, message);
             return received.contains(message);
         });
@@ -108,14 +107,14 @@ class SubscriptionsThroughFailoverTest {
             failOverUnder("jedis");
             subscriber.interrupt();
             listener.unsubscribe();
-            subscriber.join(PATIENCE);
+            subscriber.join(TIMEOUT);
         }
     }
 
     @Test
     void lettuceStaysSubscribed() {
         var client = io.lettuce.core.cluster.RedisClusterClient.create(cluster.nodes().stream()
-                .map(node -> RedisURI.builder().withHost("127.0.0.1").withPort(node.port()).withTimeout(PATIENCE).build()).toList());
+                .map(node -> RedisURI.builder().withHost("127.0.0.1").withPort(node.port()).withTimeout(TIMEOUT).build()).toList());
         client.setOptions(ClusterClientOptions.builder().topologyRefreshOptions(ClusterTopologyRefreshOptions.builder()
                 .enablePeriodicRefresh(Duration.ofSeconds(2)).build()).build());
         try {

@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.FieldSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EqualDataTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     /** As in Redis, a digest includes an expired key until a lookup or the active expiry has deleted it. */
     private static final List<String> DIGESTS = List.of("EXISTS % %other", "DEBUG DIGEST-VALUE % %other");
     private static final List<String> RESET = List.of("COPY %first % REPLACE", "DEL %other");
@@ -158,13 +157,13 @@ class EqualDataTest {
     }
 
     private void awaitOwner(Form form, int owner) {
-        await().atMost(TIMEOUT).until(() -> cluster.nodes().stream().allMatch(node -> isOwner(node, form.tag, owner))
+        await().until(() -> cluster.nodes().stream().allMatch(node -> isOwner(node, form.tag, owner))
                 && !nodes.get(owner).ask("SET", form.tag, "served").isError());
     }
 
     private static void awaitReplica(Connection primary, Connection replica) {
         long offset = Long.parseLong(primary.ask("ROLE").items().get(1).text());
-        await().atMost(TIMEOUT).pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
+        await().pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
             List<Frame> role = replica.ask("ROLE").items();
             return role.size() > 3 && role.get(3).text().equals("connected") && Long.parseLong(role.get(4).text()) >= offset;
         });

@@ -18,7 +18,6 @@ import io.granary.slots.transcript.SharedCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("system")
 class NewerServersTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int LARGE = 1000;
     private static final int SEEDS = Integer.getInteger("granary.seeds", 20);
     private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
@@ -227,7 +225,7 @@ class NewerServersTest {
             fill(program, writer.connection(), "");
             writer.ask("SAVE");
             writer.ask("BGREWRITEAOF");
-            await().atMost(PATIENCE).until(() -> writer.info("persistence").get("aof_rewrite_in_progress").equals("0")
+            await().until(() -> writer.info("persistence").get("aof_rewrite_in_progress").equals("0")
                     && Files.exists(appendOnly.resolve("appendonlydir/appendonly.aof.2.base.rdb")));
             writer.ask("SET", "since", "the rewrite");
             expected = content(program, writer.connection());
@@ -244,7 +242,7 @@ class NewerServersTest {
     }
 
     private static void awaitRole(Peer peer, String role) {
-        await().atMost(PATIENCE).until(() -> peer.info("replication").get("role").equals(role)
+        await().until(() -> peer.info("replication").get("role").equals(role)
                 && peer.text("CLUSTER", "INFO").contains("cluster_state:ok"));
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
@@ -17,10 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica that applies its stream on several event loops looks like one that applies it in order. */
-@ExtendWith(GenerousWaits.class)
 class ParallelStreamTest {
 
     private static final int COUNTERS = 24;

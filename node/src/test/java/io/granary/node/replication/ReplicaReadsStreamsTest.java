@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,8 +17,6 @@ import org.junit.jupiter.api.Test;
 /** XREAD BLOCK on a replica. The new entries come from its primary. */
 class ReplicaReadsStreamsTest {
 
-    private static final int PATIENCE_SECONDS = 30;
-
     @Test
     void aClientThatWaitsOnAReplicaGetsTheEntryThatThePrimaryAdds()
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
@@ -29,7 +28,7 @@ class ReplicaReadsStreamsTest {
                         () -> CliText.of(client.ask("XREAD", "BLOCK", "0", "STREAMS", "stream", "$")));
                 await().until(() -> replica.text("INFO", "clients").contains("blocked_clients:1"));
                 primary.ask("XADD", "stream", "5-1", "field", "value");
-                assertThat(entry.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).contains("5-1", "field", "value");
+                assertThat(entry.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).contains("5-1", "field", "value");
             }
         }
     }

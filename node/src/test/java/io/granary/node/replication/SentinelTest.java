@@ -11,7 +11,6 @@ import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 class SentinelTest {
 
     private static final int SENTINELS = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(45);
 
     private final List<RedisServer> sentinels = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
@@ -77,11 +75,11 @@ class SentinelTest {
     void sentinelsFindEachOtherAndFailOver() throws IOException {
         TestNode primary = start("--repl-diskless-sync-delay", "0");
         TestNode replica = start("--replicaof", "127.0.0.1 " + primary.port());
-        await().atMost(PATIENCE).until(() -> info(replica).contains("master_link_status:up"));
+        await().until(() -> info(replica).contains("master_link_status:up"));
         for (int i = 0; i < SENTINELS; i++) {
             startSentinel(primary.port());
         }
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> ports.stream().allMatch(SentinelTest::knowsAll));
+        await().ignoreExceptions().until(() -> ports.stream().allMatch(SentinelTest::knowsAll));
         try (Connection client = Connection.raw(primary)) {
             client.cli("SET", "key", "value");
             assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
@@ -91,7 +89,7 @@ class SentinelTest {
         // only now, so that a slow primary is not taken for a dead one
         ports.forEach(port -> assertThat(cli(port, "SENTINEL", "SET", "granary", "down-after-milliseconds", "500")).isEqualTo("OK"));
         String promoted = "1) \"127.0.0.1\"\n2) \"" + replica.port() + "\"";
-        await().atMost(PATIENCE).until(() -> ports.stream().allMatch(
+        await().until(() -> ports.stream().allMatch(
                 port -> cli(port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "granary").equals(promoted)));
         assertThat(info(replica)).contains("role:master");
         assertThat(cli(replica.port(), "GET", "key")).isEqualTo("\"value\"");

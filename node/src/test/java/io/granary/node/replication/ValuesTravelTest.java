@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 class ValuesTravelTest {
 
     private static final int LARGE = 2000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     private Path folder;
@@ -172,14 +170,14 @@ class ValuesTravelTest {
             fillTypesOfRedis8(writer.connection(), "base:", from, to);
             writer.ask("BGREWRITEAOF");
             String base = "appendonlydir/appendonly.aof.2.base." + (snapshot.equals("yes") ? "rdb" : "aof");
-            await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve(base))
+            await().until(() -> Files.exists(folder.resolve(base))
                     && writer.text("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             SampleValues.fill(writer.connection(), "since:");
             fillTypesOfRedis8(writer.connection(), "since:", from, to);
             expected = SampleValues.digests(writer.connection());
         }
         try (Peer reader = Peer.start(to, directives)) {
-            await().atMost(PATIENCE).until(() -> reader.text("INFO", "persistence").contains("\nloading:0"));
+            await().until(() -> reader.text("INFO", "persistence").contains("\nloading:0"));
             assertThat(SampleValues.digests(reader.connection())).isEqualTo(expected);
         }
     }
@@ -231,10 +229,10 @@ class ValuesTravelTest {
                 String number = Integer.toString(slot);
                 assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", number, number, "NODE", next.id().hex()).text())
                         .isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> next.view().owner(slot).id().equals(next.id()));
-                await().atMost(PATIENCE).untilAsserted(() -> assertThat(SampleValues.digests(target)).isEqualTo(expected));
+                await().until(() -> next.view().owner(slot).id().equals(next.id()));
+                await().untilAsserted(() -> assertThat(SampleValues.digests(target)).isEqualTo(expected));
                 replica.ask("READONLY");
-                await().atMost(PATIENCE).untilAsserted(() -> assertThat(SampleValues.digests(replica)).isEqualTo(expected));
+                await().untilAsserted(() -> assertThat(SampleValues.digests(replica)).isEqualTo(expected));
             }
         }
     }

@@ -1,12 +1,12 @@
 package io.granary.node.scripting;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.slots.kit.Connection;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -99,7 +99,7 @@ class BusyScriptsInClusterTest {
                 Connection other = Connection.raw(cluster.node(0).port())) {
             caller.request("EVAL", ENDLESS, "1", "{held}key");
             await().until(() -> other.cli("GET", "{held}other").startsWith("(error) BUSY"));
-            assertTimeoutPreemptively(Duration.ofSeconds(30), cluster.node(0)::stop);
+            assertTimeoutPreemptively(TIMEOUT, cluster.node(0)::stop);
         }
     }
 }

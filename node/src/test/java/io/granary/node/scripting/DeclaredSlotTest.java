@@ -7,7 +7,6 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.slots.kit.Connection;
-import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** In a cluster, scripts with a line of flags and functions may only use the slot of the keys that their client has declared. */
@@ -20,7 +19,7 @@ class DeclaredSlotTest {
     void anotherSlotIsRefused(Kind kind) {
         try (LiveServer node = kind.start("--cluster-enabled", "yes"); Connection client = Connection.raw(node)) {
             client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            await().atMost(Duration.ofSeconds(30)).until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+            await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
             String set = "redis.call('SET', 'foo', 'bar') return 'done'";
             client.cli("FUNCTION", "LOAD", "#!lua name=m\nredis.register_function('f', function() " + set + " end)");
 

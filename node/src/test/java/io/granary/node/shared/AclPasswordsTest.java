@@ -10,7 +10,6 @@ import io.granary.node.kit.JedisClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,6 @@ import redis.clients.jedis.util.SafeEncoder;
 /** Nodes that have no {@code masterauth} or {@code requirepass} in common. */
 class AclPasswordsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String PLAIN = "user default on >one >two ~* &* +@all";
     private static final String HASHED = "--user default on #" + PasswordHash.of("one") + " #" + PasswordHash.of("two") + " ~* &* +@all";
     private static final String APART = "shared-state-apart";
@@ -41,9 +39,9 @@ class AclPasswordsTest {
     @Tag("system")
     void nodesWithoutACommonKeyReportItBeforeAnyChange() {
         withNodes(HASHED, HASHED + " --masterauth two", (first, second) -> {
-            await().atMost(TIMEOUT).until(() -> isApart(first) && isApart(second));
+            await().until(() -> isApart(first) && isApart(second));
             first.configSet("masterauth", "two");
-            await().atMost(TIMEOUT).until(() -> !isApart(first) && !isApart(second));
+            await().until(() -> !isApart(first) && !isApart(second));
         });
     }
 
@@ -53,16 +51,16 @@ class AclPasswordsTest {
 
     private static void assertSharing(Jedis first, Jedis second) {
         first.aclSetUser("alice", "on");
-        await().atMost(TIMEOUT).until(() -> second.aclUsers().contains("alice"));
+        await().until(() -> second.aclUsers().contains("alice"));
         assertThat(second.aclDelUser("alice")).isOne();
-        await().atMost(TIMEOUT).until(() -> !first.aclUsers().contains("alice"));
+        await().until(() -> !first.aclUsers().contains("alice"));
     }
 
     private static void withNodes(String firstOptions, String secondOptions, BiConsumer<Jedis, Jedis> test) {
         try (EmbeddedCluster one = start(firstOptions); EmbeddedCluster other = start(secondOptions);
                 Jedis first = connect(one.node(0)); Jedis second = connect(other.node(0))) {
             first.clusterMeet("127.0.0.1", other.node(0).port());
-            await().atMost(TIMEOUT).until(() -> first.clusterNodes().contains(second.clusterMyId())
+            await().until(() -> first.clusterNodes().contains(second.clusterMyId())
                     && second.clusterNodes().contains(first.clusterMyId()));
             test.accept(first, second);
         }

@@ -113,6 +113,8 @@ final class SimulatedJvm {
         }
         System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))
                 .forEach(name -> words.add("-D" + name + "=" + System.getProperty(name)));
+        // simulated time does not depend on the machine's load
+        words.add("-Dgranary.wait-seconds=30");
         words.addAll(List.of("-cp", System.getProperty("java.class.path"), Player.class.getName()));
         return words;
     }

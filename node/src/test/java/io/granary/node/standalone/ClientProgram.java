@@ -1,22 +1,20 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A running program of {@code resources/clients}. It prints {@code done} for each unit of its work, and ends with its standard input. */
 public final class ClientProgram implements AutoCloseable {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MORE_UNITS = 3;
 
     private final List<String> command = new ArrayList<>();
@@ -57,7 +55,7 @@ public final class ClientProgram implements AutoCloseable {
 
     public void awaitMoreUnits() {
         int before = done.get();
-        await().atMost(TIMEOUT).failFast(() -> assertThat(process.isAlive()).as("%s runs: %s", this, errors).isTrue())
+        await().failFast(() -> assertThat(process.isAlive()).as("%s runs: %s", this, errors).isTrue())
                 .untilAsserted(() -> assertThat(done.get()).as("units of %s: %s", this, errors)
                         .isGreaterThanOrEqualTo(before + MORE_UNITS));
     }
@@ -66,7 +64,7 @@ public final class ClientProgram implements AutoCloseable {
     public void close() throws IOException {
         process.getOutputStream().close();
         try {
-            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT)) {
                 process.destroyForcibly();
             }
         } catch (InterruptedException _) {

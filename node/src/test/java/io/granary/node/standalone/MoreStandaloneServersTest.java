@@ -9,7 +9,6 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.embedded.ShortNodeTimeout;
 import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MoreStandaloneServersTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int HOME_OF_SECOND = 8193;
     /** A key of the cluster that shares the lock of the first server. */
     private static final String NAME_IN_SLOT_0 = "key:24358";
@@ -49,7 +47,7 @@ class MoreStandaloneServersTest {
     @BeforeEach
     void empty() {
         for (int port : ports) {
-            await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> {
+            await().ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> {
                 try (Connection client = Connection.raw(port)) {
                     return client.cli("FLUSHALL").equals("OK");
                 }
@@ -103,7 +101,7 @@ class MoreStandaloneServersTest {
                 Connection node = Connection.raw(one.node(0).port())) {
             assertThat(second.cli("SET", "k", "v")).isEqualTo("OK");
             first.request("EVAL", "redis.call('GET', 'k') while true do end", "0");
-            await().atMost(TIMEOUT).until(() -> node.cli("GET", NAME_IN_SLOT_0).startsWith("(error) BUSY"));
+            await().until(() -> node.cli("GET", NAME_IN_SLOT_0).startsWith("(error) BUSY"));
             assertThat(second.cli("GET", "k")).isEqualTo("\"v\"");
             assertThat(node.cli("SCRIPT", "KILL")).isEqualTo("OK");
         }
@@ -123,7 +121,7 @@ class MoreStandaloneServersTest {
             assertThat(second.cli("GET", "k")).isEqualTo("\"second7\"");
             assertThat(second.cli("DBSIZE")).isEqualTo("(integer) 2");
             assertThat(first.cli("GET", "k")).isEqualTo("\"first\"");
-            await().atMost(TIMEOUT).until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 0"));
+            await().until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 0"));
             try (Connection back = Connection.raw(target.port())) {
                 assertThat(back.cli("CLUSTER", "COUNTKEYSINSLOT", "8193")).isEqualTo("(integer) 32");
                 move(back, former);
@@ -134,8 +132,7 @@ class MoreStandaloneServersTest {
 
     private void move(Connection source, EmbeddedNode to) {
         assertThat(source.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8193", "8193", "NODE", to.id().hex())).isEqualTo("OK");
-        await().atMost(TIMEOUT).until(() -> cluster.nodes().stream()
-                .allMatch(node -> node.view().owner(HOME_OF_SECOND).id().equals(to.id())));
+        await().until(() -> cluster.nodes().stream().allMatch(node -> node.view().owner(HOME_OF_SECOND).id().equals(to.id())));
     }
 
     /** The append-only file has a base with all databases, and commands behind it. The new primary has them from the log. */
@@ -145,7 +142,7 @@ class MoreStandaloneServersTest {
         try (Connection second = Connection.raw(ports.get(1)); Connection operator = Connection.raw(owner.port())) {
             fill(second);
             operator.cli("BGREWRITEAOF");
-            await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+            await().until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             second.cli("SELECT", "3");
             second.cli("SET", "late", "1");
             assertThat(second.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
@@ -157,7 +154,7 @@ class MoreStandaloneServersTest {
         owner.start();
         cluster.awaitOk();
         requireFilled(StandalonePorts.openAll(owner, 2).getLast());
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             try (Connection replica = Connection.raw(owner.port())) {
                 return replica.cli("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 33");
             }
@@ -173,7 +170,7 @@ class MoreStandaloneServersTest {
     }
 
     private static void requireFilled(int port) {
-        await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
+        await().ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
             try (Connection client = Connection.raw(port)) {
                 for (int i = 0; i < 16; i++) {
                     client.cli("SELECT", Integer.toString(i));

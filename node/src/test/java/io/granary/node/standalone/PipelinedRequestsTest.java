@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,7 +30,6 @@ class PipelinedRequestsTest {
     private static final int UNANSWERED_MAX = 40;
     /** A client with long texts has more replies on their way than its node keeps for it. */
     private static final int LONG_TEXT = 5000;
-    private static final int PATIENCE_MS = 20_000;
     private static final String END = "+PONG\r\n";
 
     @Test
@@ -55,7 +55,7 @@ class PipelinedRequestsTest {
     /** Sends ECHO with numbers in ascending order, and expects them back. */
     private static void echo(int port, int length, AtomicBoolean busy, ExecutorService threads) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(PATIENCE_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
             Semaphore unanswered = new Semaphore(UNANSWERED_MAX);
             CompletableFuture<Void> sender = CompletableFuture.runAsync(() -> send(socket, length, busy, unanswered), threads);
             DataInputStream replies = new DataInputStream(new BufferedInputStream(socket.getInputStream()));

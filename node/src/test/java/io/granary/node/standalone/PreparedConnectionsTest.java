@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -28,8 +28,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Connections to the owner of a standalone server that fail at once. */
 class PreparedConnectionsTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final AtomicBoolean refuses = new AtomicBoolean();
 
@@ -47,14 +45,14 @@ class PreparedConnectionsTest {
                 Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
             assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
             assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+            await().until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
 
             refuses.set(true);
             assertThat(toEntrance.cli("CONFIG", "SET", "cluster-node-timeout", "1000")).isEqualTo("OK");
             int port = NodePorts.next();
             assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
-                client.setSoTimeout((int) TIMEOUT.toMillis());
+                client.setSoTimeout(TIMEOUT_MS);
                 assertThat(client.getInputStream().read()).as("the end of the connection").isEqualTo(-1);
             }
             refuses.set(false);
@@ -113,10 +111,10 @@ class PreparedConnectionsTest {
                 Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
             assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
             assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+            await().until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
             int port = NodePorts.next();
             assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> network.prepared.get() > 1);
+            await().until(() -> network.prepared.get() > 1);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.cli("SET", "key", "value")).isEqualTo("OK");
             }

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StandaloneDataTest {
 
     private static final int DATABASES = 16;
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** Writes a string, a large list and a hash with an expiring field into each database, and a key of the cluster between them. */
     private static void fill(int port, int clusterPort) {
@@ -63,7 +61,7 @@ class StandaloneDataTest {
     private static void save(EmbeddedNode node, String appendOnly) {
         if (appendOnly.equals("no")) {
             try (Connection operator = Connection.raw(node.port())) {
-                await().atMost(TIMEOUT).until(() -> operator.cli("SAVE").equals("OK"));
+                await().until(() -> operator.cli("SAVE").equals("OK"));
             }
         }
     }
@@ -86,7 +84,7 @@ class StandaloneDataTest {
                 client.cli("SELECT", "7");
                 client.cli("SET", "late", "1");
                 client.cli("DEL", "late");
-                await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                await().until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             }
             save(node, appendOnly);
             node.stop();
@@ -135,10 +133,10 @@ class StandaloneDataTest {
             try (Connection client = Connection.raw(StandalonePorts.open(cluster.node(0)));
                     Connection operator = Connection.raw(cluster.node(0).port())) {
                 client.cli("SET", "k", "v");
-                await().atMost(TIMEOUT).until(() -> operator.cli("SAVE").equals("OK"));
+                await().until(() -> operator.cli("SAVE").equals("OK"));
                 assertThat(operator.cli("INFO", "persistence")).contains("rdb_changes_since_last_save:0");
                 client.cli("FLUSHALL");
-                await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("rdb_saves:2"));
+                await().until(() -> operator.cli("INFO", "persistence").contains("rdb_saves:2"));
             }
         }
     }
@@ -175,11 +173,11 @@ class StandaloneDataTest {
                         .contains("CLUSTER MIGRATESLOTS");
                 assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", cluster.node(1).id().hex()))
                         .isEqualTo("OK");
-                await().atMost(TIMEOUT).until(() -> cluster.node(0).view().owner(0).id().equals(cluster.node(1).id()));
-                await().atMost(TIMEOUT).until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+                await().until(() -> cluster.node(0).view().owner(0).id().equals(cluster.node(1).id()));
+                await().until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
             }
             int before = written.get();
-            await().atMost(TIMEOUT).until(() -> written.get() > before + 100);
+            await().until(() -> written.get() > before + 100);
             writing.set(false);
             writer.join();
             try (Connection client = Connection.raw(port)) {
@@ -219,7 +217,7 @@ class StandaloneDataTest {
                 }
                 assertThat(operator.cli("INFO", "standalone")).contains("standalone_joins:1");
                 assertThat(owner.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", node.id().hex())).isEqualTo("OK");
-                await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "standalone").contains("standalone_joins:0"));
+                await().until(() -> operator.cli("INFO", "standalone").contains("standalone_joins:0"));
             }
         }
     }

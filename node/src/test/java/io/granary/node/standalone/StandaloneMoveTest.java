@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -39,7 +39,6 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("system")
 class StandaloneMoveTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int SUBSCRIBERS = 300;
     private static final int SCANNED = 2000;
 
@@ -101,7 +100,7 @@ class StandaloneMoveTest {
                 assertThat(late.cli("ECHO", "late")).isEqualTo("\"late\"");
             }
             // and has the others, whose EXEC waits
-            await().atMost(PATIENCE).until(() -> changes.standaloneClients() >= clients.size());
+            await().until(() -> changes.standaloneClients() >= clients.size());
             goOn.accept(operators);
             for (Connection client : clients) {
                 assertThat(client.reply()).isEqualTo("1) OK\n2) (integer) 0");
@@ -143,11 +142,11 @@ class StandaloneMoveTest {
                     CompletableFuture<Void> writer = writers.get(i);
                     AtomicInteger count = written.get(i);
                     int wanted = before.get(i) + 10;
-                    await().atMost(PATIENCE).until(() -> writer.isDone() || count.get() > wanted);
+                    await().until(() -> writer.isDone() || count.get() > wanted);
                 }
                 busy.set(false);
                 for (CompletableFuture<Void> writer : writers) {
-                    writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    writer.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
                 }
                 awaitBlocked(4 * ports.size());
                 try (Connection producer = Connection.raw(ports.getFirst())) {
@@ -188,15 +187,15 @@ class StandaloneMoveTest {
             try {
                 for (int i = 0; i < 2; i++) {
                     int before = published.get();
-                    await().atMost(PATIENCE).until(() -> publisher.isDone() || published.get() > before);
+                    await().until(() -> publisher.isDone() || published.get() > before);
                     changes.failOver();
                 }
                 int before = published.get();
-                await().atMost(PATIENCE).until(() -> publisher.isDone() || published.get() > before + 1);
+                await().until(() -> publisher.isDone() || published.get() > before + 1);
             } finally {
                 busy.set(false);
             }
-            publisher.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            publisher.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } finally {
             subscribers.forEach(Connection::close);
         }
@@ -361,7 +360,7 @@ class StandaloneMoveTest {
     }
 
     private void awaitBlocked(int count) {
-        await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
+        await().ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
             try (Connection client = Connection.raw(ports.getFirst())) {
                 assertThat(client.cli("INFO", "clients")).contains("blocked_clients:" + count + "\\r");
             }

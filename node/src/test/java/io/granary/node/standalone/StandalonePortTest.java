@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,9 +29,6 @@ import org.junit.jupiter.api.TestInstance;
 class StandalonePortTest {
 
     private static final String NO_CLUSTER = "(error) ERR This instance has cluster support disabled";
-
-    private static final int PATIENCE_MS = 30_000;
-    private static final Duration PATIENCE = Duration.ofMillis(PATIENCE_MS);
 
     private EmbeddedCluster cluster;
     private int atOwner;
@@ -217,7 +214,7 @@ class StandalonePortTest {
                 owner.cli("SETRANGE", "long", Integer.toString(bytes - 1), "x");
                 try (Socket client = new Socket()) {
                     client.setReceiveBufferSize(32 * 1024);
-                    client.setSoTimeout(PATIENCE_MS);
+                    client.setSoTimeout(TIMEOUT_MS);
                     client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), elsewhere));
                     client.getOutputStream().write("GET long\r\n".getBytes(StandardCharsets.US_ASCII));
                     client.shutdownOutput();
@@ -258,10 +255,10 @@ class StandalonePortTest {
                 changes.move(cluster.node(1));
                 subscriber.send(subscription);
                 // the first bytes that a client gets say that it continues elsewhere
-                assertThat(subscriber.isSilent(PATIENCE_MS)).isFalse();
+                assertThat(subscriber.isSilent(TIMEOUT_MS)).isFalse();
                 assertThat(publisher.isSilent(1)).isTrue();
             }
-            assertThat(publisher.isSilent(PATIENCE_MS)).isFalse();
+            assertThat(publisher.isSilent(TIMEOUT_MS)).isFalse();
         } finally {
             changes.move(cluster.node(0));
         }
@@ -343,7 +340,7 @@ class StandalonePortTest {
 
     private static void hasClosedItsSide(int port) throws IOException {
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            client.setSoTimeout((int) PATIENCE.toMillis());
+            client.setSoTimeout(TIMEOUT_MS);
             client.getOutputStream().write("SET k v\r\nGET k\r\n".getBytes(StandardCharsets.US_ASCII));
             client.shutdownOutput();
             assertThat(client.getInputStream().readAllBytes()).asString().isEqualTo("+OK\r\n$1\r\nv\r\n");

@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class StandaloneTlsTest {
 
-    private static final int REPLY_MS_MAX = 30_000;
-
     private TestCertificates certificates;
     private EmbeddedCluster cluster;
     private int port;
@@ -51,7 +50,7 @@ class StandaloneTlsTest {
 
     private Socket connect() throws IOException {
         Socket client = certificates.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
-        client.setSoTimeout(REPLY_MS_MAX);
+        client.setSoTimeout(TIMEOUT_MS);
         return client;
     }
 

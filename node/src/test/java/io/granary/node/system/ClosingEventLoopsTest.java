@@ -1,5 +1,6 @@
 package io.granary.node.system;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.ServerBootstrap;
@@ -28,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ClosingEventLoopsTest {
 
-    private static final int TIMEOUT_MS = 10_000;
     private static final int URING_ROUNDS = 300;
 
     /** Some of these turns are the last ones of Netty's own event loops. */

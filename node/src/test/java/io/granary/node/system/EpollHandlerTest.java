@@ -1,5 +1,6 @@
 package io.granary.node.system;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.ServerBootstrap;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(OS.LINUX)
 class EpollHandlerTest {
 
-    private static final int TIMEOUT_MS = 20_000;
     private static final int BYTES = 30 << 20;
 
     private final BlockingQueue<Channel> accepted = new LinkedBlockingQueue<>();

@@ -1,5 +1,6 @@
 package io.granary.node.system;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,7 +35,6 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(OS.LINUX)
 class UringHandlerTest {
 
-    private static final int TIMEOUT_MS = 30_000;
     private static final int REQUESTS = 100;
     private static final int REQUEST_MS = 2;
     /** After a slow task, the events get up to 20 ms. */

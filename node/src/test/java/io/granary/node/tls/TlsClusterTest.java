@@ -13,7 +13,6 @@ import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,7 +27,6 @@ final class TlsClusterTest {
 
     /** This is also the timeout of handshakes between nodes. The first TLS handshakes of a JVM are slow on a busy machine. */
     private static final String NODE_TIMEOUT_MS = "10000";
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     Path folder;
@@ -74,15 +72,15 @@ final class TlsClusterTest {
             assertThat(ask(two, "SET", second, "2")).isEqualTo("OK");
             assertThat(ask(one, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot), "NODE",
                     two.id().hex())).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> two.view().isMine(slot));
+            await().until(() -> two.view().isMine(slot));
             assertThat(ask(one, "GET", second)).isEqualTo("2");
 
             String kept = keyOf(one, "kept");
             assertThat(ask(one, "SET", kept, "3")).isEqualTo("OK");
             // WAIT would not wait for the write, because each call has a connection of its own
-            await().atMost(PATIENCE).until(() -> ask(replica, "DBSIZE").equals(ask(one, "DBSIZE")));
+            await().until(() -> ask(replica, "DBSIZE").equals(ask(one, "DBSIZE")));
             one.stop();
-            await().atMost(PATIENCE).until(() -> replica.view().myself().is(NodeFlag.PRIMARY) && two.view().ok());
+            await().until(() -> replica.view().myself().is(NodeFlag.PRIMARY) && two.view().ok());
             assertThat(ask(two, "GET", kept)).isEqualTo("3");
             one.start();
             cluster.awaitOk();
@@ -154,7 +152,7 @@ final class TlsClusterTest {
         assertThat(ask(owner, "CLUSTER", "SETSLOT", slot, "MIGRATING", target.id().hex())).isEqualTo("OK");
         assertThat(ask(owner, "MIGRATE", "127.0.0.1", Integer.toString(target.port()), key, "0", "10000")).isEqualTo("OK");
         assertThat(ask(target, "CLUSTER", "SETSLOT", slot, "NODE", target.id().hex())).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> target.view().isMine(slotOf(key)) && owner.view().migrating().isEmpty());
+        await().until(() -> target.view().isMine(slotOf(key)) && owner.view().migrating().isEmpty());
     }
 
     @Test
@@ -165,10 +163,10 @@ final class TlsClusterTest {
         theirs.addAll(List.of("--port", "0", "--tls-port", Integer.toString(port)));
         try (EmbeddedCluster ours = EmbeddedCluster.unformed(3, directives().toArray(String[]::new));
                 RedisServer redis = RedisServer.inCluster(folder, port, theirs.toArray(String[]::new))) {
-            await().atMost(PATIENCE).until(() -> cli("-p", Integer.toString(port), "PING").equals("PONG"));
+            await().until(() -> cli("-p", Integer.toString(port), "PING").equals("PONG"));
             assertThat(cli("--cluster", "create", ours.node(0).address(), ours.node(1).address(), redis.address(),
                     ours.node(2).address(), "--cluster-yes")).contains("[OK] All 16384 slots covered.");
-            await().atMost(PATIENCE).until(() -> ours.nodes().stream().allMatch(node -> node.view().ok())
+            await().until(() -> ours.nodes().stream().allMatch(node -> node.view().ok())
                     && cli("-p", Integer.toString(port), "CLUSTER", "INFO").contains("cluster_state:ok"));
             for (int i = 0; i < 20; i++) {
                 assertThat(ask(ours.node(i % 3), "SET", "key:" + i, "value:" + i)).isEqualTo("OK");
@@ -177,8 +175,7 @@ final class TlsClusterTest {
             String moved = cli("--cluster", "reshard", redis.address(), "--cluster-yes", "--cluster-slots", "20", "--cluster-from",
                     cli("-p", Integer.toString(port), "CLUSTER", "MYID"), "--cluster-to", ours.node(0).id().hex());
             assertThat(moved).contains("Moving slot").doesNotContain("[ERR]");
-            await().atMost(PATIENCE).until(() -> cli("--cluster", "check", redis.address())
-                    .contains("[OK] All nodes agree about slots configuration."));
+            await().until(() -> cli("--cluster", "check", redis.address()).contains("[OK] All nodes agree about slots configuration."));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.tracking;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,14 +21,11 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The order in which client tracking takes its locks. */
 class TrackingLocksTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static ClientRegistry registry(Configuration configuration, Keyspace keyspace) {
         Users users = new Users(() -> new CommandTable<>(DataCommands.FAMILIES), () -> false, new AclLog(() -> 128));
@@ -48,11 +46,11 @@ class TrackingLocksTest {
             Thread clearing = Thread.ofPlatform().start(tracking::clearUnused);
             try {
                 await().until(() -> clearing.getState() == Thread.State.WAITING || clearing.getState() == Thread.State.TIMED_WAITING);
-                assertThat(CompletableFuture.supplyAsync(tracking::clients)).succeedsWithin(PATIENCE).isEqualTo(0);
+                assertThat(CompletableFuture.supplyAsync(tracking::clients)).succeedsWithin(TIMEOUT).isEqualTo(0);
             } finally {
                 lock.unlock();
             }
-            assertThat(clearing.join(PATIENCE)).isTrue();
+            assertThat(clearing.join(TIMEOUT)).isTrue();
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.granary.node.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.Surroundings;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public class JvmCluster extends Testbed<JvmNode> {
 
-    private static final int WAIT_MS = 90_000;
+    private static final int WAIT_MS = 3 * TIMEOUT_MS;
 
     private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
     /** Connects the nodes if they have no hosts. */

@@ -1,5 +1,6 @@
 package io.granary.node.waiting;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,7 +15,6 @@ import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -40,7 +40,6 @@ class GroupsThroughFailoverTest {
     private static final int PRODUCERS = 4;
     private static final long REST_NANOS = 2_000_000;
     private static final int ENTRIES = 300;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -119,7 +118,7 @@ class GroupsThroughFailoverTest {
 
     /** Waits for a running primary with this ID, or with a different ID if {@code other}. */
     private static EmbeddedNode running(EmbeddedCluster cluster, @Nullable NodeId id, boolean other) {
-        return await().atMost(PATIENCE).until(
+        return await().until(
                 () -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).filter(node -> node.view().myself().isPrimary())
                         .filter(node -> node.id().equals(id) != other).findFirst(), Optional::isPresent).orElseThrow();
     }
@@ -135,7 +134,7 @@ class GroupsThroughFailoverTest {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
         }
         // The source refuses to take the slot back until it knows the result of the move.
-        await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+        await().until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
                 .allMatch(node -> node.view().owner(slot).id().equals(target)));
     }
 
@@ -168,7 +167,7 @@ class GroupsThroughFailoverTest {
             victim.stop();
             long goneNanos = System.nanoTime();
             EmbeddedNode witness = running(cluster, null, true);
-            await().atMost(PATIENCE).until(() -> witness.view().ok()
+            await().until(() -> witness.view().ok()
                     && ofVictim.stream().noneMatch(stream -> witness.view().owner(slot(stream)).id().equals(victimId)));
             long failedOverNanos = System.nanoTime();
             moveSlot(cluster);
@@ -179,7 +178,7 @@ class GroupsThroughFailoverTest {
             Set<Integer> replicated = Set.copyOf(producers.replicated().acknowledged());
             WriteHistory<Integer> due = producers.history()
                     .requiring(ack -> replicated.contains(ack.write()) || ack.sentNanos() >= failedOverNanos);
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.checkSet(acknowledged.keySet())).isEmpty());
+            await().untilAsserted(() -> assertThat(due.checkSet(acknowledged.keySet())).isEmpty());
             assertThat(lost).isNotEmpty();
             // the first XACK may have been lost with the primary
             assertThat(due.acknowledged()).filteredOn(entry -> acknowledged.get(entry).size() > 1).allSatisfy(entry -> {
@@ -189,12 +188,12 @@ class GroupsThroughFailoverTest {
             });
             clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {
-                assertThat(thread.join(PATIENCE)).isTrue();
+                assertThat(thread.join(TIMEOUT)).isTrue();
             }
         }
     }
 
     private void awaitAcknowledged(int entries) {
-        await().atMost(PATIENCE).until(() -> acknowledged.size() >= entries);
+        await().until(() -> acknowledged.size() >= entries);
     }
 }

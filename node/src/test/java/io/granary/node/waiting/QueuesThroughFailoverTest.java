@@ -1,5 +1,6 @@
 package io.granary.node.waiting;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,6 @@ import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.io.Closeable;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,6 @@ class QueuesThroughFailoverTest {
     private static final int QUEUES = 100;
     private static final int PRODUCERS = 4;
     private static final long REST_NANOS = 2_000_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** As with Redis, the replica may lack a push or pop that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -74,12 +73,12 @@ class QueuesThroughFailoverTest {
                     "NODE", to.id().hex())).isEqualTo("OK");
         }
         // The source refuses to take the slot back until it knows the result of the move.
-        await().atMost(PATIENCE).until(() -> to.view().isMine(slot) && !from.view().isMine(slot));
+        await().until(() -> to.view().isMine(slot) && !from.view().isMine(slot));
     }
 
     /** The first running node of this kind. After a failover it may take a moment until there is one. */
     private static EmbeddedNode first(EmbeddedCluster cluster, Predicate<EmbeddedNode> kind) {
-        return await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).filter(kind).findFirst(),
+        return await().until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).filter(kind).findFirst(),
                 Optional::isPresent).orElseThrow();
     }
 
@@ -100,7 +99,7 @@ class QueuesThroughFailoverTest {
             for (int i = 0; i < 5; i++) {
                 moveSlot(cluster);
             }
-            await().atMost(PATIENCE).until(() -> taken.size() > 2000);
+            await().until(() -> taken.size() > 2000);
             EmbeddedNode victim = cluster.node(ThreadLocalRandom.current().nextInt(3));
             NodeId victimId = victim.id();
             List<Integer> slotsOfVictim = new ArrayList<>();
@@ -113,16 +112,16 @@ class QueuesThroughFailoverTest {
             victim.stop();
             long goneNanos = System.nanoTime();
             EmbeddedNode witness = cluster.node(5);
-            await().atMost(PATIENCE).until(() -> witness.view().ok()
+            await().until(() -> witness.view().ok()
                     && slotsOfVictim.stream().noneMatch(slot -> witness.view().owner(slot).id().equals(victimId)));
             int before = taken.size();
             for (int i = 0; i < 5; i++) {
                 moveSlot(cluster);
             }
-            await().atMost(PATIENCE).until(() -> taken.size() > before + 2000);
+            await().until(() -> taken.size() > before + 2000);
             producers.stop();
 
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 WriteHistory<Integer> due = producers.history().requiring(ack -> ack.nanos() >= goneNanos
                         || Math.max(ack.nanos(), taken.getOrDefault(ack.write(), ack.nanos())) <= diedNanos - UNREPLICATED_NANOS
                         || !slotsOfVictim.contains(slot(ack.write() % QUEUES)));
@@ -130,7 +129,7 @@ class QueuesThroughFailoverTest {
             });
             clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {
-                assertThat(thread.join(PATIENCE)).isTrue();
+                assertThat(thread.join(TIMEOUT)).isTrue();
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.granary.slots.keyspace;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
@@ -67,7 +68,7 @@ class ExpirySearchTest {
             fixture.keyspace.lockAll();
             try {
                 assertThat(CompletableFuture.supplyAsync(() -> search.run(MemoryGroups.ANY, false, NOW_MS, () -> false))
-                        .get(1, TimeUnit.MINUTES)).isEqualTo(ExpiryProgress.BLOCKED);
+                        .get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo(ExpiryProgress.BLOCKED);
             } finally {
                 fixture.keyspace.unlockAll();
             }

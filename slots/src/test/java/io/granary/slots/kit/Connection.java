@@ -1,5 +1,7 @@
 package io.granary.slots.kit;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
@@ -20,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /** The client of the tests, for Granary and for other servers. It can send any bytes, and reads only when the test wants it to. */
 public final class Connection implements Conversation {
 
-    private static final int REPLY_MS_MAX = 30_000;
     private static final String REDIS_VERSION = "redis_version:";
     private static final String VALKEY_VERSION = "valkey_version:";
 
@@ -75,13 +76,13 @@ public final class Connection implements Conversation {
 
     /** A raw client on a connection that the test has opened, such as one with TLS. */
     public static Connection over(Socket socket) {
-        return new Connection(socket, 64 * 1024).timeoutMs(REPLY_MS_MAX);
+        return new Connection(socket, 64 * 1024).timeoutMs(TIMEOUT_MS);
     }
 
     private static Socket connect(Socket socket, InetAddress host, int port) {
         try {
-            socket.connect(new InetSocketAddress(host, port), REPLY_MS_MAX);
-            socket.setSoTimeout(REPLY_MS_MAX);
+            socket.connect(new InetSocketAddress(host, port), TIMEOUT_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
             socket.setTcpNoDelay(true);
             return socket;
         } catch (IOException e) {
@@ -178,7 +179,7 @@ public final class Connection implements Conversation {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            timeoutMs(REPLY_MS_MAX);
+            timeoutMs(TIMEOUT_MS);
         }
     }
 

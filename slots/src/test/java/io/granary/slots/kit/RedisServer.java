@@ -1,5 +1,7 @@
 package io.granary.slots.kit;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+
 import io.granary.resp.Frame;
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
@@ -9,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,6 @@ public final class RedisServer implements Listening, AutoCloseable {
     /** The name of the program on the PATH. */
     public static final String REDIS = "redis-server";
 
-    private static final long START_MS_MAX = 30_000;
     private static final long RETRY_NANOS = 2_000_000;
 
     private final Process process;
@@ -85,7 +85,7 @@ public final class RedisServer implements Listening, AutoCloseable {
     /** Claims all slots of a clustered server and waits until it serves them. */
     public RedisServer serveAllSlots() {
         ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_MS_MAX);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!ask("CLUSTER", "INFO").text().contains("cluster_state:ok")) {
             if (System.nanoTime() > deadline) {
                 throw new IllegalStateException("redis-server does not serve its slots");
@@ -106,7 +106,7 @@ public final class RedisServer implements Listening, AutoCloseable {
 
     /** Always the same connection. The first call waits until the server listens. */
     public Connection connection() {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_MS_MAX);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (connection == null) {
             try {
                 connection = Connection.raw(port);

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
@@ -167,7 +166,7 @@ class KeysTest {
         for (int i = 0; i < 20; i++) {
             write("HSET", "person:" + i, "name", "Ada", "age", i);
         }
-        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             JsonNode index = page.read("indexes").get(0);
             assertThat(index.get("documents").asLong()).isEqualTo(20);
             assertThat(index.get("keys").asText()).isEqualTo("HASH person:");

@@ -1,5 +1,7 @@
 package io.granary.tools.dashboard;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
@@ -12,7 +14,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Map;
 import java.util.function.Predicate;
 
@@ -20,7 +21,6 @@ import java.util.function.Predicate;
 public final class PageClient implements AutoCloseable {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final String base;
@@ -42,7 +42,7 @@ public final class PageClient implements AutoCloseable {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(base + path)).header("Authorization", "Bearer " + token).timeout(PATIENCE);
+        return HttpRequest.newBuilder(URI.create(base + path)).header("Authorization", "Bearer " + token).timeout(TIMEOUT);
     }
 
     /** The answer to a request with further headers, as name and value in turns. */
@@ -65,7 +65,7 @@ public final class PageClient implements AutoCloseable {
     /** Reads the stream of events until a document of the topic fits. */
     public JsonNode await(String topic, Predicate<JsonNode> fits) throws IOException, InterruptedException {
         HttpResponse<InputStream> response = http.send(request("/api/stream").build(), BodyHandlers.ofInputStream());
-        long untilNs = System.nanoTime() + PATIENCE.toNanos();
+        long untilNs = System.nanoTime() + TIMEOUT.toNanos();
         JsonNode last = null;
         try (BufferedReader in = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8))) {
             String event = "";
@@ -80,7 +80,7 @@ public final class PageClient implements AutoCloseable {
                 }
             }
         }
-        throw new AssertionError("no such " + topic + " within " + PATIENCE + "; the last one: " + last);
+        throw new AssertionError("no such " + topic + " within " + TIMEOUT + "; the last one: " + last);
     }
 
     @Override

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("system")
 class ImageProgramsTest {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final String HEALTHY = "healthy";
 
     @TempDir
@@ -57,7 +55,7 @@ class ImageProgramsTest {
     }
 
     private void awaitHealth(int port, String expected) {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(health(port)).contains(expected));
+        await().untilAsserted(() -> assertThat(health(port)).contains(expected));
     }
 
     @Test
@@ -98,7 +96,7 @@ class ImageProgramsTest {
             cluster.node(2).stop();
             assertThat(health(cluster.node(2).port())).endsWith("does not answer");
             assertThat(health(cluster.node(1).port())).as("a node that has not been healthy before").doesNotContain(HEALTHY);
-            await().atMost(TIMEOUT).until(() -> !cluster.node(0).view().ok());
+            await().until(() -> !cluster.node(0).view().ok());
             assertThat(health(port)).isEqualTo(HEALTHY);
 
             cluster.node(0).stop();

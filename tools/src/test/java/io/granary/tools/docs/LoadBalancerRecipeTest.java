@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.granary.Run;
@@ -17,12 +16,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Behind HAProxy with the configuration of {@code disaster-recovery.md}, Sidekiq goes on after each switch, and loses no job. */
 @Tag("system")
-@ExtendWith(GenerousWaits.class)
 final class LoadBalancerRecipeTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();

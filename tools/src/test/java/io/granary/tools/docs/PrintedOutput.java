@@ -1,5 +1,6 @@
 package io.granary.tools.docs;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.util.stream.Stream;
 /** Runs a command of the manual, and compares what it prints with the page. A comment may stand in the place of the output. */
 final class PrintedOutput {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(200);
     /** Each call of granary starts a JVM, which takes the processor from the nodes. */
     private static final Duration CLI_PAUSE = Duration.ofSeconds(1);

@@ -9,7 +9,6 @@ import io.granary.tools.docs.Regions.Region;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class SecondRegionTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     /** The ports of the page, which are free in a new namespace. */
     private static final int FIRST_PORT = 7000;
     private static final List<Integer> EUROPE = List.of(7001, 7002);
@@ -115,7 +113,7 @@ final class SecondRegionTest {
     }
 
     private void awaitReply(Region region, int port, String request, Predicate<String> wanted) {
-        await().atMost(TIMEOUT).pollInSameThread().untilAsserted(() -> assertThat(run(region, cli(region, port, request))).matches(wanted));
+        await().pollInSameThread().untilAsserted(() -> assertThat(run(region, cli(region, port, request))).matches(wanted));
     }
 
     private void cause(String event) throws IOException, InterruptedException {
@@ -164,12 +162,12 @@ final class SecondRegionTest {
     private void count(Region region) throws IOException, InterruptedException {
         run(region, "rm -f counts && " + cli(region, 7001, "DEL counter"));
         run(region, cli(region, 7001, "-r 100000 -i 0.01 INCR counter") + " > counts 2>&1 & echo $! > client");
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> !counts().isEmpty());
+        await().ignoreExceptions().until(() -> !counts().isEmpty());
     }
 
     /** The client has lost its connection, or was refused just before. Each increment that it was told of is at the other site, once. */
     private void requireCountIn(Region region) throws IOException, InterruptedException {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(folder.resolve("counts")).content().containsAnyOf("Error", "READONLY"));
+        await().untilAsserted(() -> assertThat(folder.resolve("counts")).content().containsAnyOf("Error", "READONLY"));
         kill("client");
         List<Long> counts = counts();
         assertThat(counts).isEqualTo(LongStream.rangeClosed(1, counts.size()).boxed().toList());

@@ -20,7 +20,6 @@ import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -36,7 +35,6 @@ final class ClusterMove implements AutoCloseable {
     private static final int WRITERS = 8;
     private static final int BATCH = 1000;
     private static final Access ACCESS = Access.within(60_000);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final boolean stopsWriters;
     private final TrialCluster source;
@@ -152,7 +150,7 @@ final class ClusterMove implements AutoCloseable {
         TrialNode replica = source.replicaOf(primary);
         primary.kill();
         replica.ask("CLUSTER", "FAILOVER", "TAKEOVER");
-        await().atMost(PATIENCE).until(() -> replica.info("replication").text("role").equals("master")
+        await().until(() -> replica.info("replication").text("role").equals("master")
                 && replica.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
         return primary;
     }
@@ -160,7 +158,7 @@ final class ClusterMove implements AutoCloseable {
     /** The next failure needs a replica again. */
     void restart(TrialNode failed) throws IOException {
         failed.start();
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> failed.info("replication").text("master_link_status").equals("up"));
+        await().ignoreExceptions().until(() -> failed.info("replication").text("master_link_status").equals("up"));
     }
 
     /** Moves the applications, and checks that nothing is missing, changed or done twice, and how long they waited. */

@@ -1,5 +1,6 @@
 package io.granary.tools.following;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,7 +15,6 @@ import io.granary.tools.granary.Run;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,9 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A cluster follows a redis-server that wants TLS and a password, and takes over from it. The nodes do not use TLS among themselves. */
 @Tag("system")
 class FollowWithTlsTest {
-
-    private static final int TIMEOUT_MS = 5000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     private static Path folder;
@@ -52,7 +49,7 @@ class FollowWithTlsTest {
                 "--repl-diskless-sync-delay", "0"));
         TrialNode server = new TrialNode(program.program(), port, folder.resolve("old" + port), directives);
         server.start();
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
+        await().ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
         server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
                 "+exec", "+del", "+eval", "~granary:probe:*");
         return server;

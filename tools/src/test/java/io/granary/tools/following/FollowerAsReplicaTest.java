@@ -3,7 +3,6 @@ package io.granary.tools.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Connection;
 import io.granary.tools.trial.TrialNode;
@@ -11,12 +10,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The old server counts the cluster as a replica. That must not disturb its clients and its operator. */
 @Tag("system")
-@ExtendWith(GenerousWaits.class)
 class FollowerAsReplicaTest {
 
     private static final int WAITS = 20;

@@ -15,7 +15,6 @@ import io.granary.tools.trial.RealSentinels;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class MoveFromSentinelsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final String PASSWORD = "of-the-data";
 
     private final List<TrialNode> servers = new ArrayList<>();
@@ -48,7 +46,7 @@ class MoveFromSentinelsTest {
         }
         for (TrialNode replica : servers.subList(1, servers.size())) {
             replica.ask("REPLICAOF", "127.0.0.1", servers.getFirst().address().port());
-            await().atMost(TIMEOUT).until(() -> replica.info("replication").text("master_link_status").equals("up"));
+            await().until(() -> replica.info("replication").text("master_link_status").equals("up"));
         }
         sentinels.start(program.program(), NodePorts.next(RealSentinels.COUNT), folder, servers.getFirst().address(),
                 "auth-pass " + PASSWORD, "down-after-milliseconds 60000", "failover-timeout 5000");
@@ -63,8 +61,8 @@ class MoveFromSentinelsTest {
     /** The test orders the failover. With a short timeout, the Sentinels would also take a slow primary for a dead one. */
     private void replace(TrialNode primary, TrialNode successor) {
         primary.kill();
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> sentinels.nodes().getFirst().ask("SENTINEL", "FAILOVER", NAME).equals("OK"));
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> successor.info("replication").text("role").equals("master"));
+        await().ignoreExceptions().until(() -> sentinels.nodes().getFirst().ask("SENTINEL", "FAILOVER", NAME).equals("OK"));
+        await().ignoreExceptions().until(() -> successor.info("replication").text("role").equals("master"));
     }
 
     @Test
@@ -77,15 +75,15 @@ class MoveFromSentinelsTest {
             sentinels.awaitReplicas(2);
             for (TrialNode sentinel : sentinels.nodes()) {
                 sentinel.ask("SENTINEL", "DEBUG", "INFO-PERIOD", 1000);
-                await("the Sentinels discover the cluster").atMost(TIMEOUT)
+                await("the Sentinels discover the cluster")
                         .until(() -> OneRequest.cli(sentinel.address().port(), "SENTINEL", "REPLICAS", NAME).contains("127.0.0.1:0"));
             }
 
             replace(servers.get(0), servers.get(1));
-            await().atMost(TIMEOUT).until(() -> sentinels.nodes().getFirst().ask("INFO").contains("address=" + servers.get(1).address()));
+            await().until(() -> sentinels.nodes().getFirst().ask("INFO").contains("address=" + servers.get(1).address()));
             sentinels.awaitReplicas(1);
             servers.get(1).ask("APPEND", "jobs", ",second");
-            await().atMost(TIMEOUT).until(() -> OneRequest.cli(port, "GET", "jobs").contains("second"));
+            await().until(() -> OneRequest.cli(port, "GET", "jobs").contains("second"));
             assertThat(Run.expecting(0, "take-over", cluster.node(0).address()).out()).contains("The old server refuses writes");
 
             replace(servers.get(1), servers.get(2));
@@ -106,16 +104,16 @@ class MoveFromSentinelsTest {
             assertThat(open.out()).contains("names " + primary.address() + " as the primary of " + NAME);
             assertThat(open.err()).contains("--standalone-server 1");
 
-            await().atMost(TIMEOUT).until(() -> sentinel.ask("INFO", "sentinel").contains("slaves=1"));
+            await().until(() -> sentinel.ask("INFO", "sentinel").contains("slaves=1"));
             servers.getLast().kill();
             sentinel.ask("SENTINEL", "SET", NAME, "down-after-milliseconds", 500);
-            await().atMost(TIMEOUT).untilAsserted(() ->
+            await().untilAsserted(() ->
                     assertThat(follow(0, cluster, "--dry-run").err()).contains("the replica " + servers.getLast().address() + " is down"));
             sentinel.ask("SENTINEL", "SET", NAME, "down-after-milliseconds", 60_000);
 
             sentinel.ask("SENTINEL", "MONITOR", "dead", "127.0.0.1", servers.getLast().address().port(), 2);
             sentinel.ask("SENTINEL", "SET", "dead", "down-after-milliseconds", 100);
-            await().atMost(TIMEOUT).until(() -> sentinel.ask("INFO", "sentinel").contains("name=dead,status=sdown"));
+            await().until(() -> sentinel.ask("INFO", "sentinel").contains("name=dead,status=sdown"));
             assertThat(follow(1, cluster).err()).contains("it monitors dead, mymaster. Choose one with --sentinel-name");
             assertThat(follow(1, cluster, "--sentinel-name", "dead").err()).contains("Try again after the failover");
 

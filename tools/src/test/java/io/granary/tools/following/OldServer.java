@@ -20,7 +20,6 @@ public enum OldServer implements OldProgram {
     /** A server has a configuration file if its folder contains this one. */
     static final String CONFIGURATION = "server.conf";
     static final List<String> ALLOWING_DEBUG = List.of("--enable-debug-command", "yes");
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(10);
 
     Program program() {
@@ -63,6 +62,6 @@ public enum OldServer implements OldProgram {
     /** Starts a server again. Returns when it answers. */
     static void start(TrialNode server) throws IOException {
         server.start();
-        await().atMost(TIMEOUT).pollInterval(POLL).until(server::answers);
+        await().pollInterval(POLL).until(server::answers);
     }
 }

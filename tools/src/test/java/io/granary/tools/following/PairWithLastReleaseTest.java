@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.cluster.TestLauncher;
@@ -17,12 +16,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The two sites of a pair may run different versions. */
 @Tag("system")
-@ExtendWith(GenerousWaits.class)
 class PairWithLastReleaseTest {
 
     @TempDir

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.TcpProxy;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Redis 6 it is never sure.
  */
 @Tag("system")
-@ExtendWith(GenerousWaits.class)
 class TakeOverTest {
 
     private static final String SCRIPT = "return redis.call('RPUSH', KEYS[1], 'job')";

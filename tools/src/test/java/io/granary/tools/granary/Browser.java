@@ -19,7 +19,6 @@ import org.openqa.selenium.remote.RemoteWebDriver;
 /** Debian's chromium without a window, and what a user does with it. */
 final class Browser implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final List<String> ARGUMENTS = List.of("--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
             "--disable-background-networking", "--disable-component-update", "--disable-sync", "--window-size=1400,1000");
 
@@ -85,7 +84,7 @@ final class Browser implements AutoCloseable {
     }
 
     private static ConditionFactory patiently() {
-        return Awaitility.await().atMost(PATIENCE).pollInSameThread().pollInterval(Duration.ofMillis(100)).ignoreExceptions();
+        return Awaitility.await().pollInSameThread().pollInterval(Duration.ofMillis(100)).ignoreExceptions();
     }
 
     Object run(String script) {

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The verbs on a cluster with several databases. */
 class DatabasesOfClusterTest {
 
-    private static final int TIMEOUT_MS = 5000;
     private static final int DATABASES = 3;
 
     private EmbeddedCluster cluster;

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -170,7 +169,7 @@ class EveryValueInBackupTest extends EmbeddedStories {
     }
 
     private static void requireRestored(String backup, Connection node, TrialNode server, String keysOfItsTypes) throws IOException {
-        await().atMost(Duration.ofMinutes(1)).until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        await().until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
         Map<Boolean, List<String>> keys = node.ask("KEYS", "*").items().stream().map(Frame::text)
                 .collect(Collectors.partitioningBy(key -> key.matches(keysOfItsTypes)));
 

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
@@ -25,16 +25,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code follow} finds out about the old server before it copies the first key. */
-@ExtendWith(GenerousWaits.class)
 class FollowCheckTest {
-
-    private static final int TIMEOUT_MS = 30_000;
 
     private static EmbeddedCluster cluster;
     private static String any;

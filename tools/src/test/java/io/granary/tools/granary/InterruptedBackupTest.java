@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,8 +11,6 @@ import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 class InterruptedBackupTest extends EmbeddedStories {
 
     private static final int KEYS = 500;
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
@@ -73,9 +71,9 @@ class InterruptedBackupTest extends EmbeddedStories {
         Process process = new ProcessBuilder(CliProcess.command(arguments)).redirectOutput(out.toFile())
                 .redirectError(err.toFile()).start();
         try {
-            await().atMost(TIMEOUT).until(() -> (Files.readString(out) + Files.readString(err)).contains(text));
+            await().until(() -> (Files.readString(out) + Files.readString(err)).contains(text));
             process.destroy();   // SIGTERM ends the process as SIGINT does
-            assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(process.waitFor(TIMEOUT)).isTrue();
         } finally {
             process.destroyForcibly();
         }

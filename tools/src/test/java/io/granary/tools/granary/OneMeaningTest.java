@@ -1,5 +1,7 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
@@ -13,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The launchers, the entry point, the CLI and the node read an input alike. The environment names a locale that no machine has. */
 @Tag("system")
 class OneMeaningTest {
-
-    private static final int TIMEOUT_MS = 60_000;
 
     private final int port = NodePorts.next();
     private final Path folder;
@@ -50,7 +49,7 @@ class OneMeaningTest {
                 "PATH", TestDistribution.built().resolve("bin") + ":" + Path.of("../docker").toAbsolutePath() + ":" + System.getenv("PATH"),
                 "PORT", Integer.toString(port), "PLACE", "--bind 127.0.0.1 --port " + port + " --pidfile " + folder.resolve("pid")));
         Process shell = builder.redirectErrorStream(true).redirectOutput(printed.toFile()).start();
-        assertThat(shell.waitFor(TIMEOUT_MS, TimeUnit.MILLISECONDS)).as("the script ends").isTrue();
+        assertThat(shell.waitFor(TIMEOUT)).as("the script ends").isTrue();
         assertThat(shell.exitValue()).as(Files.readString(printed)).isEqualTo(status);
         return Files.readString(printed);
     }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -15,8 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A backup goes into a cluster that lacks something of the former one. */
 class RestoreIntoAnotherShapeTest extends EmbeddedStories {
-
-    private static final int TIMEOUT_MS = 60_000;
 
     @TempDir
     private Path folder;

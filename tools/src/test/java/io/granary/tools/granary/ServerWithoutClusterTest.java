@@ -17,7 +17,6 @@ import io.granary.slots.kit.Connection;
 import io.granary.tools.dashboard.PageClient;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -39,8 +38,8 @@ class ServerWithoutClusterTest {
         port = NodePorts.next(2);
         run(port);
         run(port + 1, "--replicaof", "127.0.0.1 " + port);
-        await().atMost(Duration.ofSeconds(30)).until(() -> ask(port + 1, "INFO", "replication").contains("master_link_status:up"));
-        await().atMost(Duration.ofSeconds(30)).until(() -> ask(port, "INFO", "replication").contains("state=online"));
+        await().until(() -> ask(port + 1, "INFO", "replication").contains("master_link_status:up"));
+        await().until(() -> ask(port, "INFO", "replication").contains("state=online"));
     }
 
     @AfterEach
@@ -144,7 +143,7 @@ class ServerWithoutClusterTest {
 
             assertThat(Run.expecting(0, "status", "127.0.0.1:" + standalone).out()).startsWith("address")
                     .endsWith("The server is ok: 2 nodes, 1 key\n");
-            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(
+            await().untilAsserted(() -> assertThat(
                     new ObjectMapper().readTree(Run.expecting(0, "status", "--json", "127.0.0.1:" + standalone).out()).get("nodes"))
                     .extracting(node -> node.get("keys").asInt()).containsExactly(1, 1));
             assertThat(Run.expecting(0, "check", "127.0.0.1:" + standalone).out())

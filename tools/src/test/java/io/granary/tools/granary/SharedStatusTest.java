@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import java.io.IOException;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** What an operator sees who lets the nodes of an existing cluster share their users, functions and settings. */
@@ -44,7 +43,7 @@ class SharedStatusTest extends EmbeddedStories {
         tell(0, "ACL", "SETUSER", "shop");
         tell(1, "CONFIG", "SET", "timeout", "0");
         tell(2, "FUNCTION", "LOAD", "REPLACE", LIBRARY);
-        await().atMost(Duration.ofSeconds(30)).until(() -> {
+        await().until(() -> {
             JsonNode facts = Run.expecting(0, "status", any, "--json").json();
             return facts.get("differences").isEmpty();
         });

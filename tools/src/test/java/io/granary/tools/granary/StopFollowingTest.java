@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -21,8 +22,6 @@ import org.junit.jupiter.api.Tag;
 /** What an operator is told who ends a move, gives it up, or whose old server has failed. */
 @Tag("system")
 class StopFollowingTest {
-
-    private static final int TIMEOUT_MS = 30_000;
 
     private EmbeddedCluster cluster;
     private EmbeddedCluster server;

@@ -19,7 +19,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,7 @@ class SystemDirectivesTest {
             syslog.bind(UnixDomainSocketAddress.of(devices.resolve("log"))).configureBlocking(false);
             node.start();
             try {
-                await().atMost(Duration.ofMinutes(1)).until(node::answers);
+                await().until(node::answers);
                 for (String level : List.of("notice", "debug")) {
                     node.ask("CONFIG", "SET", "loglevel", level);
                     node.ask("EVAL", "for level = 0, 3 do redis.log(level, '100%s \\195\\169') end return 'done'", 0);

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -9,7 +10,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,7 @@ class TopVerbTest extends EmbeddedStories {
             terminal.getOutputStream().flush();
 
             assertThat(readUntil(terminal.getInputStream(), RESTORED + "0")).contains("\u001b[?1049l");
-            assertThat(terminal.waitFor(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(terminal.waitFor(TIMEOUT)).isTrue();
         } finally {
             terminal.destroy();
         }
@@ -54,7 +54,7 @@ class TopVerbTest extends EmbeddedStories {
                 String.join(" ", CliProcess.command("top", cluster.node(0).address(), "--interval", "0.1")) + " </dev/null | head -n 3\n");
         Process pipe = new ProcessBuilder("sh", program.toString()).redirectErrorStream(true).start();
         try {
-            assertThat(pipe.waitFor(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(pipe.waitFor(TIMEOUT)).isTrue();
             assertThat(new String(pipe.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines()).hasSize(3);
         } finally {
             pipe.descendants().forEach(ProcessHandle::destroy);

@@ -1,5 +1,8 @@
 package io.granary.tools.kubernetes;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.tier.Programs;
@@ -17,7 +20,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,6 @@ final class ControlPlane implements AutoCloseable {
 
     static final String NAMESPACE = "/api/v1/namespaces/default";
 
-    private static final int SECONDS_MAX = 120;
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path bin = Programs.installed("kubernetes/bin");
@@ -84,7 +85,7 @@ final class ControlPlane implements AutoCloseable {
                 "--tls-cert-file=api.crt", "--tls-private-key-file=api.key", "--token-auth-file=tokens", "--service-account-issuer=test",
                 "--service-account-key-file=api.key", "--service-account-signing-key-file=api.key", "--authorization-mode=RBAC",
                 "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition", "--feature-gates=PodTopologyLabelsAdmission=true");
-        if (!Deadline.inSeconds(SECONDS_MAX).await(this::isReady)) {
+        if (!Deadline.inMs(TIMEOUT_MS).await(this::isReady)) {
             throw servers.getLast().failure("is not ready");
         }
         serve("kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false",
@@ -141,7 +142,7 @@ final class ControlPlane implements AutoCloseable {
     /** Sends a request with a JSON body to the API. Returns the reply; empty if the path does not exist. */
     Optional<String> send(String method, String path, String body) throws IOException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
-                .method(method, HttpRequest.BodyPublishers.ofString(body)).timeout(Duration.ofSeconds(SECONDS_MAX))
+                .method(method, HttpRequest.BodyPublishers.ofString(body)).timeout(TIMEOUT)
                 .header("Authorization", "Bearer " + token)
                 .header("Content-Type", method.equals("PATCH") ? "application/strategic-merge-patch+json" : "application/json").build();
         try {

@@ -7,7 +7,6 @@ import io.granary.node.tls.TestCertificates;
 import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class KustomizeTest {
 
-    private static final Duration LONG = Duration.ofSeconds(60);
     private static final String FIRST = "granary-0.granary-nodes:6379";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -68,7 +66,7 @@ class KustomizeTest {
                 kubernetes.edit("granary.conf", "maxmemory auto", "maxmemory 100mb");
                 kubernetes.apply();
                 try (RunningProgram rollout = kubernetes.startRollout()) {
-                    await().atMost(LONG).untilAsserted(() -> assertThat(rollout.printed()).contains("these pods are ready: granary-0\n"));
+                    await().untilAsserted(() -> assertThat(rollout.printed()).contains("these pods are ready: granary-0\n"));
                     assertThat(kubernetes.kubelet().pods()).hasSize(5).hasSameElementsAs(others);
                     kubernetes.kubectl("uncordon", machine);
                     rollout.finish(kubernetes::check);
@@ -128,7 +126,7 @@ class KustomizeTest {
 
     /** No machine has two copies of a shard, or two primaries. */
     private void assertSpread() {
-        await().atMost(LONG).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             Map<String, List<String>> machinesOfShards = new HashMap<>();
             List<String> machinesOfPrimaries = new ArrayList<>();
             for (SimulatedPod pod : kubernetes.kubelet().pods()) {
@@ -144,7 +142,7 @@ class KustomizeTest {
     }
 
     private void awaitPrimariesOutside(String machine, PodsUnderLoad pods) throws IOException {
-        await().atMost(LONG).until(() -> {
+        await().until(() -> {
             int primaries = 0;
             for (SimulatedPod pod : kubernetes.kubelet().pods()) {
                 primaries += !pod.machine().equals(machine) && pod.isPrimary() ? 1 : 0;

@@ -52,7 +52,7 @@ record Release(Kubernetes kubernetes, String name) {
 
     void uninstall() throws IOException {
         kubernetes.helm("uninstall", name);
-        await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofSeconds(1)).until(() -> ofPods("{.metadata.name}").isEmpty());
+        await().pollInterval(Duration.ofSeconds(1)).until(() -> ofPods("{.metadata.name}").isEmpty());
     }
 
     void rollBack(int revision) throws IOException {

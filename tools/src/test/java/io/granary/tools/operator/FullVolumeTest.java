@@ -39,8 +39,7 @@ class FullVolumeTest extends WithOperator {
             primary.disk().erase(primary.folder(), kept);
             primary.start();
 
-            await().atMost(Duration.ofSeconds(30))
-                    .until(() -> Site.call(primary.port(), "INFO", "replication").text().contains("master_link_status:up"));
+            await().until(() -> Site.call(primary.port(), "INFO", "replication").text().contains("master_link_status:up"));
             granary("failover", primary);
             assertThat(Site.call(primary.port(), "GET", "{b}kept").text()).hasSameSizeAs(VALUE);
         }

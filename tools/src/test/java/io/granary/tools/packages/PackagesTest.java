@@ -1,5 +1,6 @@
 package io.granary.tools.packages;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
@@ -35,8 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
 class PackagesTest {
-
-    private static final int TIMEOUT_MS = 10_000;
 
     @TempDir
     private Path folder;

@@ -17,7 +17,6 @@ import java.net.StandardSocketOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class OtherSystemsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String JAVA = System.getProperty("java.home");
 
     private final Path cli = TestDistribution.built().resolve("bin/granary");
@@ -91,7 +89,7 @@ class OtherSystemsTest {
     @Test
     void aNodeWithALimitOfReservedMemoryKeepsItForItself() throws IOException {
         start(List.of(Programs.find("prlimit"), "--data=" + (6L << 30)), "--rehearsal", "yes");
-        await().atMost(TIMEOUT).until(() -> log().contains("The JIT warm-up has"));
+        await().until(() -> log().contains("The JIT warm-up has"));
         assertThat(log()).contains("The JIT warm-up has ended early: the system limits reserved memory");
     }
 
@@ -117,7 +115,7 @@ class OtherSystemsTest {
         words.addAll(List.of(server, "--bind", "127.0.0.1", "--port", port, "--dir", folder));
         words.addAll(List.of(directives));
         node = program(words.toArray()).redirectOutput(folder.resolve("log").toFile()).start();
-        await().atMost(TIMEOUT).until(() -> !node.isAlive() || log().contains("Ready to accept"));
+        await().until(() -> !node.isAlive() || log().contains("Ready to accept"));
         assertThat(node.isAlive()).as(log()).isTrue();
         return port;
     }

@@ -37,7 +37,6 @@ final class ReleasedDataTest {
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     private Path folder;
@@ -62,7 +61,7 @@ final class ReleasedDataTest {
     private void assertPrimaryOpens() throws IOException {
         try (EmbeddedCluster cluster = start()) {
             EmbeddedNode node = cluster.node(0);
-            await().atMost(PATIENCE).until(() -> node.view().ok());
+            await().until(() -> node.view().ok());
             ClusterView view = node.view();
             assertThat(node.id()).isEqualTo(PRIMARY);
             assertThat(view.slotsOf(view.myself()).size()).isEqualTo(ClusterView.SLOTS);

@@ -9,7 +9,6 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +23,6 @@ class AllTypesUnderLoadTest extends ThreeShards {
     private static final int CLIENTS = 4;
     private static final int COMMANDS = 1500;
     private static final int TIMEOUT_MS = 10_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
     void allNodesAgreeInTheEnd() throws IOException {
@@ -40,7 +38,7 @@ class AllTypesUnderLoadTest extends ThreeShards {
             TrialNode victim = cluster.primaries().getLast();
             TrialNode heir = cluster.replicaOf(victim);
             victim.kill();
-            await().atMost(PATIENCE).until(() -> heir.info("replication").text("role").equals("master"));
+            await().until(() -> heir.info("replication").text("role").equals("master"));
             awaitMore(load);
             victim.start();
             cluster.awaitSettled();
@@ -48,7 +46,7 @@ class AllTypesUnderLoadTest extends ThreeShards {
         }
         for (TrialNode primary : cluster.primaries()) {
             TrialNode replica = cluster.replicaOf(primary);
-            await().atMost(PATIENCE).untilAsserted(
+            await().untilAsserted(
                     () -> assertThat(digest(replica.address())).as("seed %d", seed).isEqualTo(digest(primary.address())));
         }
         restores("early", seed, false);
@@ -58,7 +56,7 @@ class AllTypesUnderLoadTest extends ThreeShards {
 
     private static void awaitMore(CollectionLoad load) {
         long wanted = load.count() + COMMANDS;
-        await().atMost(PATIENCE).until(() -> load.count() >= wanted);
+        await().until(() -> load.count() >= wanted);
     }
 
     private static String id(TrialNode node) throws IOException {

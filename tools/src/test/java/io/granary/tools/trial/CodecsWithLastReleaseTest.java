@@ -10,7 +10,6 @@ import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class CodecsWithLastReleaseTest {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     /** The slot of the key {@code m}. */
     private static final String SLOT = "15627";
 
@@ -38,28 +36,27 @@ class CodecsWithLastReleaseTest {
                 Connection node = Connection.to(cluster.node(0).port())) {
             String any = cluster.node(0).address();
             String id = cluster.node(0).id().hex();
-            await().atMost(TIMEOUT).until(old::answers);
+            await().until(old::answers);
             Run.expecting(0, "add-node", old.address().toString(), any);
             String oldId = old.ask("CLUSTER", "MYID");
             node.ask("SET", "m", "value");
 
             assertThat(node.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", oldId).text()).isEqualTo("OK");
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> old.ask("GET", "m").equals("value"));
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> old.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", id)
-                    .equals("OK"));
-            await().atMost(TIMEOUT).until(() -> old.ask("DBSIZE").equals("0") && node.ask("GET", "m").text().equals("value"));
+            await().ignoreExceptions().until(() -> old.ask("GET", "m").equals("value"));
+            await().ignoreExceptions().until(() -> old.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", id).equals("OK"));
+            await().until(() -> old.ask("DBSIZE").equals("0") && node.ask("GET", "m").text().equals("value"));
 
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> old.ask("CLUSTER", "REPLICATE", id).equals("OK"));
-            await().atMost(TIMEOUT).until(() -> old.info("replication").text("master_link_status").equals("up"));
+            await().ignoreExceptions().until(() -> old.ask("CLUSTER", "REPLICATE", id).equals("OK"));
+            await().until(() -> old.info("replication").text("master_link_status").equals("up"));
             Run.expecting(0, "failover", any, old.address().toString());
             assertThat(old.ask("GET", "m")).isEqualTo("value");
 
             // the answer to a PSYNC that is still under way would undo the change of the ID
-            await().atMost(TIMEOUT).until(() -> node.ask("INFO", "replication").text().contains("master_link_status:up"));
+            await().until(() -> node.ask("INFO", "replication").text().contains("master_link_status:up"));
             long syncs = old.info("stats").number("sync_full");
             node.ask("DEBUG", "CHANGE-REPL-ID");
             old.ask("CLIENT", "KILL", "TYPE", "replica");
-            await().atMost(TIMEOUT).until(() -> old.info("stats").number("sync_full") > syncs
+            await().until(() -> old.info("stats").number("sync_full") > syncs
                     && node.ask("INFO", "replication").text().contains("master_link_status:up"));
             assertThat(node.ask("DBSIZE").text()).isEqualTo("1");
         } finally {

@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static io.granary.tools.trial.TrialCluster.require;
 
 import io.granary.node.kit.WriteHistory;
@@ -20,7 +21,6 @@ final class FrameworkQueue implements AutoCloseable {
     /** The backlog lasts for about two seconds. */
     private static final int BACKLOG_PER_THREAD = 20;
     private static final int BATCH_PER_THREAD = 4;
-    private static final int START_SECONDS = 120;
     /** How long a job may stay missing after a later one has run. The frameworks requeue interrupted jobs within five seconds. */
     private static final int REQUEUE_SECONDS = 20;
 
@@ -53,7 +53,7 @@ final class FrameworkQueue implements AutoCloseable {
     void fill() throws IOException {
         int first = offered;
         int least = BACKLOG_PER_THREAD * framework.concurrency() / 2;
-        require(Deadline.inSeconds(START_SECONDS).await(() -> {
+        require(Deadline.inMs(TIMEOUT_MS).await(() -> {
             topUp();
             return finished.length() > first && pending() >= least;
         }), this + " runs no jobs, or has no backlog");
@@ -72,7 +72,7 @@ final class FrameworkQueue implements AutoCloseable {
     Outcome drain() throws IOException {
         int marker = offered;
         offer(1);
-        require(Deadline.inSeconds(START_SECONDS).await(() -> readFinished().length() > marker, 1, () -> offer(1)),
+        require(Deadline.inMs(TIMEOUT_MS).await(() -> readFinished().length() > marker, 1, () -> offer(1)),
                 this + " runs no more jobs");
         Deadline.inSeconds(REQUEUE_SECONDS).await(() -> {
             readFinished();
@@ -93,7 +93,7 @@ final class FrameworkQueue implements AutoCloseable {
         String line = IntStream.range(offered, offered + jobs).mapToObj(Integer::toString).collect(Collectors.joining(" ", "", "\n"));
         offered += jobs;
         producer.outputWriter().append(line).flush();
-        Deadline.inSeconds(START_SECONDS).await(() -> producer.inputReader().ready() || !producer.isAlive());
+        Deadline.inMs(TIMEOUT_MS).await(() -> producer.inputReader().ready() || !producer.isAlive());
         require(producer.inputReader().ready(), "the producer of " + this + " does not answer");
         new Scanner(producer.inputReader().readLine()).tokens().mapToInt(Integer::parseInt).forEach(accepted::acknowledge);
     }

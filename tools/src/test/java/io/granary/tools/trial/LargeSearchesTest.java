@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class LargeSearchesTest {
 
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final String ORIGIN = "\0\0\0\0";
 
     @TempDir
@@ -54,7 +53,7 @@ class LargeSearchesTest {
         first.ask("CLUSTER", "ADDSLOTSRANGE", "0", "8191");
         second.ask("CLUSTER", "ADDSLOTSRANGE", "8192", "16383");
         first.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(second.port()));
-        await().atMost(DEADLINE).until(() -> Stream.of(first, second).allMatch(node ->
+        await().until(() -> Stream.of(first, second).allMatch(node ->
                 node.ask("CLUSTER", "INFO").text().contains("cluster_state:ok") && !node.ask("PING").isError()));
         assertThat(ask(first, "FT.CREATE docs PREFIX 1 doc: SCHEMA n NUMERIC SORTABLE words TEXT "
                 + "place VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2").text()).isEqualTo("OK");

@@ -12,7 +12,6 @@ import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,6 @@ class LargeValuesBetweenReleasesTest {
 
     private static final int SHARDS = 3;
     private static final int VALUE_BYTES = 1_500_000;
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     /** The last release does not have these. */
     private static final EnumSet<LargeValue> NEWER_TYPES = EnumSet.of(LargeValue.TIME_SERIES);
 
@@ -55,7 +53,7 @@ class LargeValuesBetweenReleasesTest {
                 String id = target.ask("CLUSTER", "MYID");
                 assertThat(cluster.nodes().get(shard).ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", id)).isEqualTo("OK");
                 for (TrialNode node : List.of(target, replica)) {
-                    await().atMost(TIMEOUT).until(() -> node.ask("DBSIZE").equals(Integer.toString(expected.size())));
+                    await().until(() -> node.ask("DBSIZE").equals(Integer.toString(expected.size())));
                     cluster.awaitSettled();
                     assertThat(digests(node)).as("%s", node).isEqualTo(expected);
                 }

@@ -9,7 +9,6 @@ import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -103,7 +102,7 @@ class ManyLoopsTest {
     private static void requireEqual(TrialNode primary, TrialNode replica) throws IOException {
         // a paused primary neither expires nor evicts keys
         primary.ask("CLIENT", "PAUSE", 120_000, "WRITE");
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(content(replica)).isEqualTo(content(primary)));
+        await().untilAsserted(() -> assertThat(content(replica)).isEqualTo(content(primary)));
         primary.ask("CLIENT", "UNPAUSE");
     }
 

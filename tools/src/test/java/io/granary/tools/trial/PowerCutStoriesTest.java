@@ -7,7 +7,6 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.Writer;
 import io.granary.slots.tier.Tier;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -23,8 +22,6 @@ class PowerCutStoriesTest extends ClusterStories {
 
     private static final int NODES = Tier.size(2, 6);
     private static final int WRITES = 500;
-    /** Each write may wait for a sync. This test does not judge the speed of the disk. */
-    private static final Duration WRITES_TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
@@ -57,7 +54,7 @@ class PowerCutStoriesTest extends ClusterStories {
             writers.put(primary, Trials.startWriter(TrialCluster.tagOf(primary), cluster, primary));
         }
         long begun = System.nanoTime();
-        await().atMost(WRITES_TIMEOUT).until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
+        await().until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
                 && System.nanoTime() - begun > 2 * lostMsMax * 1_000_000);
         long cut = System.nanoTime();
         // all get the signal before any is waited for, so that no replica takes over in between

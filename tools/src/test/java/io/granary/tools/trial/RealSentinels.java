@@ -1,5 +1,7 @@
 package io.granary.tools.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
@@ -14,7 +16,6 @@ public final class RealSentinels implements AutoCloseable {
 
     public static final String NAME = "mymaster";
     public static final int COUNT = 3;
-    private static final int TIMEOUT_SECONDS = 90;
 
     private final List<TrialNode> nodes = new ArrayList<>();
 
@@ -32,7 +33,7 @@ public final class RealSentinels implements AutoCloseable {
             nodes.getLast().start();
         }
         for (TrialNode node : nodes) {
-            TrialCluster.require(Deadline.inSeconds(TIMEOUT_SECONDS).await(node::answers), node + " does not answer; " + node.lastWords());
+            TrialCluster.require(Deadline.inMs(TIMEOUT_MS).await(node::answers), node + " does not answer; " + node.lastWords());
         }
     }
 
@@ -42,7 +43,7 @@ public final class RealSentinels implements AutoCloseable {
 
     /** Waits until each Sentinel reaches the others, and so many replicas that are in sync. */
     public void awaitReplicas(int replicas) throws IOException {
-        Deadline deadline = Deadline.inSeconds(TIMEOUT_SECONDS);
+        Deadline deadline = Deadline.inMs(TIMEOUT_MS);
         for (TrialNode node : nodes) {
             boolean knowsAll = deadline.await(() -> count(node, "SENTINELS") == COUNT - 1 && count(node, "REPLICAS", "ok") == replicas);
             TrialCluster.require(knowsAll, node + " does not find the others; " + node.lastWords());

@@ -10,7 +10,6 @@ import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,8 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node of 0.6.0 in a cluster that shares roles. */
 @Tag("system")
 class RolesWithLastReleaseTest {
-
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @Test
     void itAppliesTheOwnRulesOfAUserAndKeepsTheRolesForOthers(@TempDir Path directory) throws IOException {
@@ -31,17 +28,17 @@ class RolesWithLastReleaseTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--cluster-shared", "users");
                 Connection node = Connection.to(cluster.node(0).port())) {
             node.ask("ACL", "SETUSER", "ann", "on", "nopass", "~*", "+@all");
-            await().atMost(TIMEOUT).until(old::answers);
+            await().until(old::answers);
             Run.expecting(0, "add-node", old.address().toString(), cluster.node(0).address());
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> old.ask("ACL", "DRYRUN", "ann", "SET", "a", "1").equals("OK"));
+            await().ignoreExceptions().until(() -> old.ask("ACL", "DRYRUN", "ann", "SET", "a", "1").equals("OK"));
 
             node.ask("ACL", "SETROLE", "reader", "~*", "+get");
             node.ask("ACL", "SETUSER", "ann", "-@all", "role=reader");
-            await().atMost(TIMEOUT).until(() -> old.ask("ACL", "DRYRUN", "ann", "SET", "a", "1").contains("no permissions"));
+            await().until(() -> old.ask("ACL", "DRYRUN", "ann", "SET", "a", "1").contains("no permissions"));
             assertThat(old.ask("ACL", "DRYRUN", "ann", "GET", "a")).contains("no permissions");
 
             old.ask("ACL", "SETUSER", "bob", "on");
-            await().atMost(TIMEOUT).until(() -> node.cli("ACL", "USERS").contains("bob"));
+            await().until(() -> node.cli("ACL", "USERS").contains("bob"));
             assertThat(node.cli("ACL", "DRYRUN", "ann", "GET", "a")).isEqualTo("OK");
             assertThat(old.ask("CLUSTER", "SHARED")).contains("role \"reader\"", "role=reader");
         } finally {

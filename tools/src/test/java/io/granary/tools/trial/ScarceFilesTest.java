@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +23,6 @@ class ScarceFilesTest extends ClusterStories {
 
     private static final int NODES = 4;
     private static final int WORKERS = 200;
-    private static final int TIMEOUT_SECONDS = 30;
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
@@ -36,7 +36,7 @@ class ScarceFilesTest extends ClusterStories {
     }
 
     private static void awaitWorkers(TrialNode owner) throws IOException {
-        assertThat(Deadline.inSeconds(TIMEOUT_SECONDS).await(() -> owner.info("clients").number("blocked_clients") == WORKERS))
+        assertThat(Deadline.inMs(TIMEOUT_MS).await(() -> owner.info("clients").number("blocked_clients") == WORKERS))
                 .as("all workers wait at %s", owner).isTrue();
     }
 
@@ -62,7 +62,7 @@ class ScarceFilesTest extends ClusterStories {
             assertThat(Run.expecting(1, failover).err()).contains("more open files", WORKERS + " clients", "nothing was changed");
             assertThatThrownBy(() -> owner.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", otherPrimary))
                     .hasMessageContaining("more open files");
-            try (Connection operator = Connection.open(sentinel, TIMEOUT_SECONDS * 1000)) {
+            try (Connection operator = Connection.open(sentinel, TIMEOUT_MS)) {
                 assertThatThrownBy(() -> operator.call("SENTINEL", "FAILOVER", "mymaster")).hasMessageContaining("more open files");
             }
 

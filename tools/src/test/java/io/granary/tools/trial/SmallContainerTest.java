@@ -130,8 +130,7 @@ class SmallContainerTest {
             node.ask("HSET", "{d}", "v", "AAAA".repeat(1000 + 250 * round));
             for (int first = 0; first < documents; first += 500) {
                 node.call("EVAL", write, 1, "{d}", first, round);
-                await().pollDelay(Duration.ZERO).atMost(Duration.ofMinutes(1))
-                        .until(() -> node.info("memory").number("mem_budget_gaps") < (long) LIMIT_MB * MB / 16);
+                await().pollDelay(Duration.ZERO).until(() -> node.info("memory").number("mem_budget_gaps") < (long) LIMIT_MB * MB / 16);
             }
         }
         String schema = "SCHEMA" + " v AS %s VECTOR FLAT 6 TYPE FLOAT32 DIM 1500 DISTANCE_METRIC L2".repeat(2).formatted("a", "b");
@@ -143,7 +142,7 @@ class SmallContainerTest {
     }
 
     private void requireServiceWithoutIndex(TrialNode node, long keys) throws IOException {
-        await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class).failFast("OOM kill", () -> !node.isRunning())
+        await().ignoreExceptionsInstanceOf(IOException.class).failFast("OOM kill", () -> !node.isRunning())
                 .untilAsserted(() -> {
                     assertThatThrownBy(() -> node.ask("FT.SEARCH", "vectors", "*")).hasMessageContaining("search index does not fit");
                     node.ask("HSET", "{d}", "small", 1);
@@ -217,7 +216,7 @@ class SmallContainerTest {
     }
 
     private static void awaitUntil(Callable<Boolean> done) {
-        await().atMost(Duration.ofMinutes(1)).until(done);
+        await().until(done);
     }
 
     /**

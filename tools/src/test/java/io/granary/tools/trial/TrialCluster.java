@@ -1,5 +1,7 @@
 package io.granary.tools.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+
 import io.granary.gossip.ClusterNodesLine;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.trial.Testbed;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** A {@link Testbed} of real or simulated processes of any server, on consecutive ports. */
 public final class TrialCluster extends Testbed<TrialNode> {
 
-    private static final int WAIT_MS = 90_000;
+    private static final int WAIT_MS = 3 * TIMEOUT_MS;
     private static final int BUS_DISTANCE = 10_000;
 
     /** Null if the nodes connect directly. */

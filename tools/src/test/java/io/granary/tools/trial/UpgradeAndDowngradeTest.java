@@ -26,7 +26,6 @@ class UpgradeAndDowngradeTest {
     private static final int CLIENTS = 2;
     private static final int KEYS = 20;
     private static final long PACE_NS = 20_000_000;
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
@@ -102,6 +101,6 @@ class UpgradeAndDowngradeTest {
     }
 
     private static void eventually(ThrowingRunnable assertion) {
-        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).ignoreExceptions().untilAsserted(assertion);
+        await().pollInterval(Duration.ofMillis(500)).ignoreExceptions().untilAsserted(assertion);
     }
 }

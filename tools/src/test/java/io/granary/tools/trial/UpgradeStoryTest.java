@@ -13,7 +13,6 @@ import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,6 @@ class UpgradeStoryTest extends ClusterStories {
     private static final int CLIENTS = 2;
     private static final int JOBS = 50;
     private static final long PACE_NANOS = Tier.size(40_000_000, 5_000_000);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TAG = "{samples}";
     private static final int SLOT_OF_SAMPLES = Slot.of(TAG.getBytes(StandardCharsets.US_ASCII));
 
@@ -88,7 +86,7 @@ class UpgradeStoryTest extends ClusterStories {
         }
         for (TrialNode primary : cluster.primaries()) {
             TrialNode replica = cluster.replicaOf(primary);
-            await().atMost(PATIENCE).untilAsserted(
+            await().untilAsserted(
                     () -> assertThat(replica.ask("DEBUG", "DIGEST")).as("seed %d", seed).isEqualTo(primary.ask("DEBUG", "DIGEST")));
         }
         assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
@@ -103,7 +101,7 @@ class UpgradeStoryTest extends ClusterStories {
 
     private static void awaitJobs(StandaloneJobs jobs) {
         int before = jobs.finished();
-        await().atMost(PATIENCE).until(() -> jobs.finished() > before + JOBS);
+        await().until(() -> jobs.finished() > before + JOBS);
     }
 
     /** Hands a shard over to its other node. */
@@ -118,10 +116,10 @@ class UpgradeStoryTest extends ClusterStories {
         TrialNode target = cluster.primaries().stream().filter(node -> !node.program().equals(source.program())).findFirst()
                 .orElse(owners.anotherThan(SLOT_OF_SAMPLES));
         // the target may still delete the keys that it had before
-        await().atMost(PATIENCE).until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT_OF_SAMPLES).equals("0"));
+        await().until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT_OF_SAMPLES).equals("0"));
         assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT_OF_SAMPLES, SLOT_OF_SAMPLES, "NODE",
                 target.ask("CLUSTER", "MYID"))).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> owners.of(SLOT_OF_SAMPLES) == target);
+        await().until(() -> owners.of(SLOT_OF_SAMPLES) == target);
         owners.awaitAgreement();
     }
 

@@ -15,7 +15,6 @@ import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import io.granary.tools.granary.StoryPromise;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.MethodOrderer;
@@ -39,7 +38,6 @@ class UpgradeVerbTest extends ClusterStories {
     /** The last release is built from an archive of its sources, which names no commit. */
     private static final String FORMER_BUILD = "granary 0.6.0 (commit unknown)";
     private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
-    private static final Duration LONG = Duration.ofMinutes(2);
 
     private Program former;
     private Program present;
@@ -150,7 +148,7 @@ class UpgradeVerbTest extends ClusterStories {
         TrialNode old = new TrialNode(redis, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
         old.start();
         try {
-            await().atMost(LONG).until(old::answers);
+            await().until(old::answers);
             assertThat(Run.expecting(1, "add-node", old.address().toString(), any, "--replica").err())
                     .contains(old.address() + " runs ", "which cannot keep the promise");
 
@@ -159,7 +157,7 @@ class UpgradeVerbTest extends ClusterStories {
             old.ask("CLUSTER", "MEET", met.address().host(), met.address().port());
             meeting.ask("CLUSTER", "MEET", old.address().host(), old.address().port());
             for (TrialNode member : List.of(met, meeting)) {
-                await().atMost(LONG).untilAsserted(() -> assertThat(member.log()).content()
+                await().untilAsserted(() -> assertThat(member.log()).content()
                         .contains(old.address() + " cannot join, because it cannot keep the promise"));
                 assertThat(member.ask("CLUSTER", "NODES")).doesNotContain(old.ask("CLUSTER", "MYID"));
                 assertThat(old.ask("CLUSTER", "NODES")).doesNotContain(member.ask("CLUSTER", "MYID"));
@@ -179,9 +177,9 @@ class UpgradeVerbTest extends ClusterStories {
         String address = old.address().toString();
         old.start();
         try {
-            await().atMost(LONG).until(old::answers);
+            await().until(old::answers);
             Run.expecting(0, "add-node", address, any, "--replica", "--primary-id", primary.ask("CLUSTER", "MYID"));
-            await().atMost(LONG).untilAsserted(() -> assertThat(Run.of("promise", any).out())
+            await().untilAsserted(() -> assertThat(Run.of("promise", any).out())
                     .contains("Promise: linearizable").doesNotContain("falls short"));
 
             Run.expecting(0, "failover", any, address, "--timeout", PATIENCE_SECONDS);

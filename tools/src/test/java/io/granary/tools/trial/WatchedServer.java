@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static io.granary.tools.trial.RealSentinels.NAME;
 import static io.granary.tools.trial.TrialCluster.require;
 
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class WatchedServer implements AutoCloseable {
 
     static final int NODES = 3;
-    private static final int SETTLE_SECONDS = 90;
     private static final int ASK_MS = 10_000;
 
     private final int firstPort;
@@ -160,7 +160,7 @@ final class WatchedServer implements AutoCloseable {
 
     /** Waits for a condition whose requests may fail meanwhile. */
     static void await(String otherwise, Deadline.Condition condition) throws IOException {
-        Deadline deadline = Deadline.inSeconds(SETTLE_SECONDS);
+        Deadline deadline = Deadline.inMs(TIMEOUT_MS);
         require(deadline.await(() -> {
             try {
                 return condition.holds();

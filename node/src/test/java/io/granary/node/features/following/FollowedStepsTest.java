@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
@@ -15,10 +14,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What an owner of slots answers to a runner, and to clients meanwhile. Each test follows a server anew. */
-@ExtendWith(GenerousWaits.class)
 @TestInstance(Lifecycle.PER_CLASS)
 final class FollowedStepsTest {
 

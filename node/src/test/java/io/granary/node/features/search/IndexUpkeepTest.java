@@ -23,7 +23,6 @@ class IndexUpkeepTest {
 
     private static final int KEYS = 2500;
     private static final int KEPT = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** While this clock hurries, each call moves it by a second. */
     private static final class HurriedClock implements Clock {
@@ -57,7 +56,7 @@ class IndexUpkeepTest {
     void anIndexInASlotIsReplacedWhenItHasLostMostOfItsDocuments() {
         try (TestNode node = TestNode.start("--cluster-enabled", "yes"); Connection client = node.connect()) {
             client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            await().atMost(PATIENCE).until(() -> client.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
+            await().until(() -> client.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
             assertThat(client.ask("FT.CREATE", "{shop}:index", "PREFIX", "1", "{shop}:", "SCHEMA", "price", "TAG").text()).isEqualTo("OK");
             for (int key = 0; key < KEYS; key++) {
                 client.ask("HSET", "{shop}:" + key, "price", "" + key % 2);
@@ -67,7 +66,7 @@ class IndexUpkeepTest {
                 client.ask("DEL", "{shop}:" + key);
             }
             // the documents of the new index begin at 0 again
-            await().atMost(PATIENCE).until(() -> Integer.parseInt(figure(client, "{shop}:index", "max_doc_id")) < KEYS / 2);
+            await().until(() -> Integer.parseInt(figure(client, "{shop}:index", "max_doc_id")) < KEYS / 2);
             assertThat(client.ask("FT.SEARCH", "{shop}:index", "@price:{1}", "LIMIT", "0", "0").items().getFirst().text())
                     .isEqualTo("" + KEPT / 2);
         }
@@ -82,7 +81,7 @@ class IndexUpkeepTest {
             assertThat(client.ask("FT.CREATE", "texts", "SCHEMA", "t", "TAG").text()).isEqualTo("OK");
             assertThat(figure(client, "texts", "indexing")).isEqualTo("1");
             clock.hurries = false;
-            await().atMost(PATIENCE).until(() -> figure(client, "texts", "indexing").equals("0"));
+            await().until(() -> figure(client, "texts", "indexing").equals("0"));
             assertThat(figure(client, "texts", "percent_indexed")).isEqualTo("1");
         }
     }
@@ -96,7 +95,7 @@ class IndexUpkeepTest {
                     .isEqualTo("OK");
             assertThat(client.ask("FT.CREATE", "used", "TEMPORARY", "3600", "PREFIX", "1", "oth", "SCHEMA", "t", "TAG").text())
                     .isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> client.ask("FT._LIST").items().size() == 1);
+            await().until(() -> client.ask("FT._LIST").items().size() == 1);
             assertThat(client.ask("KEYS", "*").items()).extracting(Frame::text).containsExactly("other");
         }
     }

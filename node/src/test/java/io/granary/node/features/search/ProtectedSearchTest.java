@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 /** Searches over all shards need the rights of the client for the keys of the index, and those of {@code masteruser} on the other nodes. */
 class ProtectedSearchTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String PASSWORD = "battery-staple";
     private static final int KEYS = 20;
 
@@ -35,12 +34,12 @@ class ProtectedSearchTest {
             }
             for (String setting : new String[] {"masterauth", "requirepass"}) {
                 assertThat(admin.ask("CONFIG", "SET", setting, PASSWORD).text()).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> other.ask("CONFIG", "GET", setting).items().getLast().text().equals(PASSWORD));
+                await().until(() -> other.ask("CONFIG", "GET", setting).items().getLast().text().equals(PASSWORD));
             }
             admin.ask("ACL", "SETUSER", "reader", "on", ">reader", "%R~book:*", "+@search");
             admin.ask("ACL", "SETUSER", "stranger", "on", ">stranger", "~other:*", "+@search", "+cluster|search", "+eval");
-            await().atMost(PATIENCE).until(() -> stranger.ask("AUTH", "stranger", "stranger").text().equals("OK"));
-            await().atMost(PATIENCE).until(() -> reader.ask("AUTH", "reader", "reader").text().equals("OK"));
+            await().until(() -> stranger.ask("AUTH", "stranger", "stranger").text().equals("OK"));
+            await().until(() -> reader.ask("AUTH", "reader", "reader").text().equals("OK"));
 
             assertThat(reader.ask("FT.SEARCH", "books", "@town:{oslo}", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("" + KEYS);
             assertThat(reader.ask("FT.DROPINDEX", "books", "DD").text()).startsWith("NOPERM");

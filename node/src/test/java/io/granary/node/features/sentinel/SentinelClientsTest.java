@@ -45,7 +45,6 @@ import redis.clients.jedis.RedisSentinelClient;
 class SentinelClientsTest {
 
     private static final String PYTHON = "/usr/bin/python3";
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int SIDEKIQ_DATABASE = 4;
     private static final String REQUESTS = """
             SENTINEL MASTERS;SENTINEL MASTER mymaster;SENTINEL SENTINELS mymaster;SENTINEL REPLICAS mymaster;SENTINEL SLAVES mymaster
@@ -95,18 +94,17 @@ class SentinelClientsTest {
                 programs.put("predis", new ClientProgram(Programs.find("php").toString(), "predis-sentinel.php", ports));
                 Consumer<EmbeddedNode> allWork = owner -> {
                     programs.values().forEach(ClientProgram::awaitMoreUnits);
-                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> listening.sync().set("lettuce", "1").equals("OK"));
-                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> jedis.set("jedis", "1").equals("OK"));
-                    await().atMost(TIMEOUT).until(() -> jedis.getCurrentMaster().getPort() == sentinels.standalone().get(owner));
+                    await().ignoreExceptions().until(() -> listening.sync().set("lettuce", "1").equals("OK"));
+                    await().ignoreExceptions().until(() -> jedis.set("jedis", "1").equals("OK"));
+                    await().until(() -> jedis.getCurrentMaster().getPort() == sentinels.standalone().get(owner));
                 };
                 // a plain connection of Lettuce listens to no Sentinel, so it notices only the end of its socket
                 for (Runnable change : List.<Runnable>of(() -> { }, changes::failOver, () -> changes.silence(allWork), changes::kill)) {
                     // a replica that was silent can be elected only when it counts for the quorum again
-                    await().atMost(TIMEOUT).until(() ->
-                            replies(changes.owner().port(), "INFO replication").contains("write_quorum_replicas:1"));
+                    await().until(() -> replies(changes.owner().port(), "INFO replication").contains("write_quorum_replicas:1"));
                     change.run();
                     allWork.accept(changes.owner());
-                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> lettuce.sync().set("lettuce", "1").equals("OK"));
+                    await().ignoreExceptions().until(() -> lettuce.sync().set("lettuce", "1").equals("OK"));
                 }
                 programs.forEach((list, program) -> requireJobs(sentinels.standalone().get(changes.owner()), list, program.done()));
             } finally {
@@ -131,11 +129,11 @@ class SentinelClientsTest {
                 both.forEach(ClientProgram::awaitMoreUnits);
                 for (int kills = 0; kills < 2; kills++) {
                     EmbeddedNode victim = changes.owner();
-                    await().atMost(TIMEOUT).until(() -> replies(victim.port(), "INFO replication").contains("write_quorum_replicas:2"));
+                    await().until(() -> replies(victim.port(), "INFO replication").contains("write_quorum_replicas:2"));
                     victim.stop();
                     both.forEach(ClientProgram::awaitMoreUnits);
                     sentinels.restart(victim);
-                    await().atMost(TIMEOUT).until(() -> !victim.view().myself().isPrimary() && victim.isInSync());
+                    await().until(() -> !victim.view().myself().isPrimary() && victim.isInSync());
                 }
                 int port = sentinels.standalone().get(changes.owner());
                 requireJobs(port, "queue:kept", sidekiq.done());
@@ -164,7 +162,7 @@ class SentinelClientsTest {
                     change.run();
                     ioredis.awaitMoreUnits();
                     python.awaitMoreUnits();
-                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> lettuce.sync().strlen("key") == "value".length());
+                    await().ignoreExceptions().until(() -> lettuce.sync().strlen("key") == "value".length());
                     assertThat(replies(changes.syncedReplica().port(), "INFO commandstats")).contains("cmdstat_strlen");
                 }
             }
@@ -178,13 +176,13 @@ class SentinelClientsTest {
             int primary = StandalonePorts.open(cluster.node(0));
             int replica = StandalonePorts.open(cluster.node(1), "standalone-replica-port");
             StandalonePorts.open(cluster.node(0), "standalone-replica-port");
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(replies(primary, "INFO") + replies(replica, "INFO"))
+            await().untilAsserted(() -> assertThat(replies(primary, "INFO") + replies(replica, "INFO"))
                     .contains("port=" + replica + ",state=online", "connected_slaves:2", "master_port:" + primary)
                     .doesNotContain("slave1:"));
             try (var lettuce = MasterReplica.connect(client, StringCodec.UTF8, RedisURI.create("127.0.0.1", replica))) {
                 lettuce.setReadFrom(ReadFrom.REPLICA);
                 assertThat(lettuce.sync().set("key", "value")).isEqualTo("OK");
-                await().atMost(TIMEOUT).until(() -> lettuce.sync().strlen("key") == "value".length());
+                await().until(() -> lettuce.sync().strlen("key") == "value".length());
                 assertThat(replies(cluster.node(1).port(), "INFO commandstats")).contains("cmdstat_strlen");
             }
         }

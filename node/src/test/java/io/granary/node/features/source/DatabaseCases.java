@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Keys that are rows of a database, as in the examples of docs/features/read-through-write-behind.md. */
 abstract class DatabaseCases {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Product product;
     private final DatabaseServer database;
@@ -43,7 +40,7 @@ abstract class DatabaseCases {
     }
 
     private void awaitRows(String... rows) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(
+        await().untilAsserted(() -> assertThat(
                 database.pairs("select id, concat(name, ' ', round(price)) from item").values()).containsExactly(rows));
     }
 
@@ -69,14 +66,14 @@ abstract class DatabaseCases {
             // one row that the database refuses does not hold up the others
             ask(client, "HSET", "item:9", "price", "7,5");
             ask(client, "HSET", "item:7", "price", "21");
-            await().atMost(PATIENCE).until(() -> !client.request("KEYS", "__granary:rejected:items:*").frame().items().isEmpty());
+            await().until(() -> !client.request("KEYS", "__granary:rejected:items:*").frame().items().isEmpty());
             awaitRows("chair 21", "desk 100");
             assertThat(ask(client, "SOURCE", "FLUSH", "items")).isEqualTo("OK");
 
             // a table that is missing for a moment loses no change
             database.execute("alter table item rename to moved");
             ask(client, "HSET", "item:7", "price", "23");
-            await().atMost(PATIENCE).until(() -> ask(client, "INFO", "sources").lines()
+            await().until(() -> ask(client, "INFO", "sources").lines()
                     .anyMatch(line -> line.startsWith("source_items:") && !line.contains("retried=0")));
             database.execute("alter table moved rename to item");
             awaitRows("chair 23", "desk 100");
@@ -115,11 +112,10 @@ abstract class DatabaseCases {
 
             // the row is locked, so the source has the old name when the key is loaded again
             ask(client, "PEXPIRE", "part:1", "1");
-            await().atMost(PATIENCE).until(() -> ask(client, "EXISTS", "part:1").equals("0"));
+            await().until(() -> ask(client, "EXISTS", "part:1").equals("0"));
             assertThat(fields(client, "part:1")).containsExactly("note", "kept", "name", "new");
             other.rollback();
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(database.pairs("select name, note from part")).isEqualTo(Map.of("new", "kept")));
+            await().untilAsserted(() -> assertThat(database.pairs("select name, note from part")).isEqualTo(Map.of("new", "kept")));
         }
     }
 
@@ -145,7 +141,7 @@ abstract class DatabaseCases {
             assertThat(database.pairs("select v, count(*) from busy group by v")).isEqualTo(Map.of("old", "1", "new", "20"));
             other.rollback();
             waiting.frame();
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(database.pairs("select v, count(*) from busy group by v"))
+            await().untilAsserted(() -> assertThat(database.pairs("select v, count(*) from busy group by v"))
                     .isEqualTo(Map.of("new", "21")));
         }
     }

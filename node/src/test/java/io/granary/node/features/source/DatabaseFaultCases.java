@@ -1,5 +1,6 @@
 package io.granary.node.features.source;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 /** What a source makes of refusals, locks and silent connections of each database. */
 abstract class DatabaseFaultCases {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int TIMEOUT_MS = 2000;
     private static final int CONNECTIONS = 8;
 
@@ -127,7 +126,7 @@ abstract class DatabaseFaultCases {
             proxy.silenceNewConnections();
             assertThat(loads(backend)).isFalse();
             proxy.heal();
-            await().atMost(PATIENCE).until(() -> loads(backend));
+            await().until(() -> loads(backend));
         }
     }
 
@@ -135,13 +134,13 @@ abstract class DatabaseFaultCases {
     void connectionsToAHostThatHasVanishedAreReplaced() throws Exception {
         try (TcpProxy proxy = new TcpProxy(server.port()); Backend backend = open(proxy.port())) {
             // The pool opens a connection only while loads wait, and one connection may serve them all faster than a login.
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 loadAtOnce(backend);
                 return proxy.openConnections() >= CONNECTIONS / 2;
             });
             proxy.silenceOpenConnections();
             long begin = System.nanoTime();
-            await().atMost(PATIENCE).until(() -> loads(backend));
+            await().until(() -> loads(backend));
             // one request may have to wait for its whole time, but not one for each connection
             assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin)).isLessThan(3 * TIMEOUT_MS);
             loadAtOnce(backend);
@@ -158,7 +157,7 @@ abstract class DatabaseFaultCases {
                 }
             });
         }
-        assertThat(done.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(done.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     }
 
     private static boolean loads(Backend backend) {

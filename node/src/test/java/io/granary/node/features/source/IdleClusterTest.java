@@ -10,7 +10,6 @@ import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,8 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A source of a cluster in which no client writes. */
 @Tag("system")
 final class IdleClusterTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The write lease of a primary rests when no client has written for five seconds, but the changes for the source need it. */
     @Test
@@ -33,10 +30,10 @@ final class IdleClusterTest {
             service.status(503);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.cli("SET", "change:late", "7")).isEqualTo("OK");
-                await().atMost(TIMEOUT).until(() -> client.cli("INFO", "lease").contains("write_lease_remaining_ms:0"));
+                await().until(() -> client.cli("INFO", "lease").contains("write_lease_remaining_ms:0"));
             }
             service.status(0);
-            await().atMost(TIMEOUT).until(() -> "7".equals(service.rows().get("late")));
+            await().until(() -> "7".equals(service.rows().get("late")));
         }
     }
 }

@@ -7,7 +7,6 @@ import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** How missing keys are loaded from a web service. */
 final class LoadingKeysTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int CLIENTS = 200;
 
     private final WebService service = new WebService();
@@ -57,7 +55,7 @@ final class LoadingKeysTest {
     }
 
     private void awaitRequests(String request, int count) {
-        await().atMost(PATIENCE).until(() -> service.count(request) == count);
+        await().until(() -> service.count(request) == count);
     }
 
     @Test
@@ -182,12 +180,12 @@ final class LoadingKeysTest {
         service.status(503);
         service.row("s", "second");
         // after a second each read asks the source again, and one in each second when too many requests have failed
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             assertThat(ask("GET", "old:s")).isEqualTo("first");
             return service.count("GET s") >= 8;
         });
         service.status(0);
-        await().atMost(PATIENCE).until(() -> ask("GET", "old:s").equals("second"));
+        await().until(() -> ask("GET", "old:s").equals("second"));
     }
 
     @Test
@@ -195,6 +193,6 @@ final class LoadingKeysTest {
         service.row("f", "first");
         assertThat(ask("GET", "fresh:f")).isEqualTo("first");
         service.row("f", "second");
-        await().atMost(PATIENCE).until(() -> ask("GET", "fresh:f").equals("second"));
+        await().until(() -> ask("GET", "fresh:f").equals("second"));
     }
 }

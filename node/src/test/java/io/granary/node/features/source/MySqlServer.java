@@ -9,7 +9,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +18,6 @@ final class MySqlServer extends DatabaseServer {
 
     /** The longest statement that the server takes. */
     static final int PACKET_BYTES = 1 << 20;
-
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final String program;
     private final String scheme;
@@ -82,7 +79,7 @@ final class MySqlServer extends DatabaseServer {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        await().atMost(PATIENCE).until(this::answers);
+        await().until(this::answers);
     }
 
     private boolean answers() throws IOException {

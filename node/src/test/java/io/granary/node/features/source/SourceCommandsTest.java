@@ -7,7 +7,6 @@ import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,8 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** What an operator sees of the sources, and does with them. */
 @Tag("system")
 final class SourceCommandsTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
     void sourcesArePausedFlushedAndRefreshed(@TempDir Path folder) {
@@ -41,7 +38,7 @@ final class SourceCommandsTest {
                 // while writes are paused, the node cannot tell which changes are left
                 assertThat(client.ask("CLIENT", "PAUSE", "600000", "WRITE").text()).isEqualTo("OK");
                 waiting.request("SOURCE", "FLUSH", "s");
-                await().atMost(PATIENCE).until(() -> client.ask("CLIENT", "LIST").text().contains("cmd=source|flush"));
+                await().until(() -> client.ask("CLIENT", "LIST").text().contains("cmd=source|flush"));
                 assertThat(service.rows()).doesNotContainKey("c");
                 assertThat(client.ask("SOURCE", "RESUME", "s").text()).isEqualTo("OK");
                 assertThat(client.ask("CLIENT", "UNPAUSE").text()).isEqualTo("OK");

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,8 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Only the site that accepts writes uses a source. */
 @Tag("system")
 final class SourcesAtStandbyTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
     void aStandbyLeavesTheSourceAloneAndContinuesWithHigherVersions(@TempDir Path folder) {
@@ -33,7 +30,7 @@ final class SourcesAtStandbyTest {
             assertThat(active.cli("SOURCE", "PAUSE", "rows")).isEqualTo("OK");
             assertThat(active.cli("SET", "row:{a}queued", "waits")).isEqualTo("OK");
             assertThat(active.cli("ACL", "SETUSER", "arrived")).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> standby.cli("GET", "row:{a}queued").contains("waits")
+            await().until(() -> standby.cli("GET", "row:{a}queued").contains("waits")
                     && standby.cli("ACL", "USERS").contains("arrived"));
 
             assertThat(standby.cli("GET", "row:unread")).contains("is only asked by the cluster that accepts writes");

@@ -1,5 +1,6 @@
 package io.granary.node.features.source;
 
+import static io.granary.slots.kit.Timeouts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,6 @@ import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,6 @@ import redis.clients.jedis.exceptions.JedisException;
 @Tag("system")
 final class SourcesInClusterTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int CLIENTS = 300;
     private static final int KEYS = 40;
 
@@ -79,7 +78,7 @@ final class SourcesInClusterTest {
             for (int i = 0; i < CLIENTS; i++) {
                 clients.add(Connection.raw(owner.port()).request("GET", "row:one"));
             }
-            await().atMost(PATIENCE).until(() -> service.count("GET one") == 1);
+            await().until(() -> service.count("GET one") == 1);
             EmbeddedNode replica = cluster.nodes().stream()
                     .filter(node -> owner.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
             try (Connection reader = Connection.raw(replica.port())) {
@@ -115,7 +114,7 @@ final class SourcesInClusterTest {
             EmbeddedNode victim = ownerOf("change:c" + random.nextInt(KEYS));
             NodeId gone = victim.id();
             victim.stop();
-            await().atMost(PATIENCE).until(() -> running().view().ok() && running().view().ranges().stream()
+            await().until(() -> running().view().ok() && running().view().ranges().stream()
                     .noneMatch(range -> range.owner().id().equals(gone)));
             victim.start();
             cluster.awaitOk();
@@ -124,9 +123,9 @@ final class SourcesInClusterTest {
             service.status(0);
             awaitMore(confirmed);
             writing.set(false);
-            assertThat(writer.join(PATIENCE)).isTrue();
+            assertThat(writer.join(TIMEOUT)).isTrue();
         }
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             for (int i = 0; i < KEYS; i++) {
                 assertThat(Integer.parseInt(service.rows().getOrDefault("c" + i, "0"))).as("seed %d, key %d", SEED, i)
                         .isBetween(confirmed.get(i), tried.get(i));
@@ -158,7 +157,7 @@ final class SourcesInClusterTest {
         for (int i = 0; i < KEYS; i++) {
             before[i] = confirmed.get(i);
         }
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             for (int i = 0; i < KEYS; i++) {
                 if (confirmed.get(i) < before[i] + 3) {
                     return false;
@@ -177,6 +176,6 @@ final class SourcesInClusterTest {
         try (Connection operator = Connection.raw(from.port())) {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id().hex())).isEqualTo("OK");
         }
-        await().atMost(PATIENCE).until(() -> ownerOf(key).id().equals(to.id()));
+        await().until(() -> ownerOf(key).id().equals(to.id()));
     }
 }

@@ -7,7 +7,6 @@ import io.granary.node.kit.TestNode;
 import io.granary.node.system.Clock;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The versions of changes after a restart with a clock that was set back. */
 final class VersionsAfterRestartTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long DAY_MS = 24 * 3600 * 1000L;
 
     /** The clock of the machine, moved by some time. */
@@ -46,10 +44,10 @@ final class VersionsAfterRestartTest {
                 try (TestNode node = TestNode.startAt(new Moved(-run * DAY_MS), directives.toArray(String[]::new));
                         Connection client = Connection.raw(node)) {
                     assertThat(client.cli("SET", "late:a", value)).isEqualTo("OK");
-                    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
+                    await().untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
                     assertThat(client.cli("SOURCE", "FLUSH", "late")).isEqualTo("OK");
                     client.cli(command);
-                    await().atMost(TIMEOUT).until(() -> client.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                    await().until(() -> client.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
                 }
             }
         }

@@ -10,7 +10,6 @@ import io.granary.node.problem.Reported;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,8 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How changed keys are written to a web service. */
 final class WritingChangesTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final WebService service = new WebService();
     private TestNode node;
@@ -52,7 +49,7 @@ final class WritingChangesTest {
     }
 
     private void awaitRow(String name, String value) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(service.rows().get(name)).isEqualTo(value));
+        await().untilAsserted(() -> assertThat(service.rows().get(name)).isEqualTo(value));
     }
 
     @Test
@@ -68,7 +65,7 @@ final class WritingChangesTest {
         awaitRow("a", "99+");
         ask("DEL", "late:a");
         awaitRow("a", null);
-        await().atMost(PATIENCE).until(() -> ask("DBSIZE").equals("0"));
+        await().until(() -> ask("DBSIZE").equals("0"));
     }
 
     @Test
@@ -97,7 +94,7 @@ final class WritingChangesTest {
         service.status(503);
         assertThat(ask("SET", "hurry:r", "x")).startsWith("SOURCE hurry has not confirmed the change in time");
         service.status(422);
-        await().atMost(PATIENCE).until(() -> !client.request("KEYS", "__granary:rejected:hurry:*").frame().items().isEmpty());
+        await().until(() -> !client.request("KEYS", "__granary:rejected:hurry:*").frame().items().isEmpty());
         service.status(0);
         assertThat(ask("GET", "hurry:r")).isEmpty();
     }
@@ -128,7 +125,7 @@ final class WritingChangesTest {
         // the next transaction knows nothing of the deletions
         service.row("m", "newer");
         ask("PEXPIRE", "late:m", "1");
-        await().atMost(PATIENCE).until(() -> ask("EXISTS", "late:m").equals("0"));
+        await().until(() -> ask("EXISTS", "late:m").equals("0"));
         ask("MULTI");
         ask("APPEND", "late:m", "part");
         assertThat(client.request("EXEC").frame().items().getFirst().text()).startsWith("SOURCE late cannot load a key");
@@ -152,7 +149,7 @@ final class WritingChangesTest {
         service.row("l", "newer");
         assertThat(ask("GETEX", "late:l", "EX", "100")).isEqualTo("row");
         ask("PEXPIRE", "late:l", "1");
-        await().atMost(PATIENCE).until(() -> ask("EXISTS", "late:l").equals("0"));
+        await().until(() -> ask("EXISTS", "late:l").equals("0"));
         ask("SET", "late:next", "x");
         awaitRow("next", "x");
         assertThat(service.rows()).containsEntry("l", "newer");
@@ -165,32 +162,32 @@ final class WritingChangesTest {
         for (int i = 0; i < 3; i++) {
             assertThat(ask("SET", "late:" + i, "new")).isEqualTo("OK");
         }
-        await().atMost(PATIENCE).until(() -> service.count("PUT 0") > 1);
+        await().until(() -> service.count("PUT 0") > 1);
         assertThat(ask("SET", "late:3", "new")).isEqualTo("SOURCE late has too many changes that are not written yet");
         assertThat(ask("FLUSHALL")).isEqualTo("SOURCE late has not got all changes yet. FLUSHALL would delete them");
         assertThat(ask("SELECT", "1") + ask("FLUSHDB") + ask("SELECT", "0")).isEqualTo("OKOKOK");
         // what was confirmed is served although the key is gone and the source has an older row
         service.row("1", "old");
         ask("PEXPIRE", "late:1", "1");
-        await().atMost(PATIENCE).until(() -> ask("EXISTS", "late:1").equals("0"));
+        await().until(() -> ask("EXISTS", "late:1").equals("0"));
         service.status(0);
         assertThat(ask("GET", "late:1")).isEqualTo("new");
         for (int i = 0; i < 3; i++) {
             awaitRow(Integer.toString(i), "new");
         }
-        await().atMost(PATIENCE).until(() -> ask("FLUSHALL").equals("OK"));
+        await().until(() -> ask("FLUSHALL").equals("OK"));
     }
 
     @Test
     void aChangeThatFailsDoesNotHoldUpOthers() {
         ask("SET", "late:broken", "x");
-        await().atMost(PATIENCE).until(() -> service.count("PUT broken") > 0);
+        await().until(() -> service.count("PUT broken") > 0);
         for (int i = 0; i < 10; i++) {
             String value = Integer.toString(i);
-            await().atMost(PATIENCE).until(() -> ask("SET", "late:fine", value).equals("OK"));
+            await().until(() -> ask("SET", "late:fine", value).equals("OK"));
             awaitRow("fine", value);
         }
-        await().atMost(PATIENCE).until(() -> ask("INFO", "sources").contains("source_late:up=1,paused=0,waiting=0,queued=1,"));
+        await().until(() -> ask("INFO", "sources").contains("source_late:up=1,paused=0,waiting=0,queued=1,"));
         assertThat(Reported.await(() -> Reported.in(client.request("PROBLEMS").frame()), ProblemCode.SOURCE_FAILED, Effect.NONE).cause())
                 .isEqualTo("repeats changes that the source late does not take (answered with HTTP status 503)");
     }
@@ -199,7 +196,7 @@ final class WritingChangesTest {
     void whatTheSourceRefusesForGoodIsKept() {
         service.status(422);
         assertThat(ask("SET", "late:bad", "x")).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> !client.request("KEYS", "__granary:rejected:late:*").frame().items().isEmpty());
+        await().until(() -> !client.request("KEYS", "__granary:rejected:late:*").frame().items().isEmpty());
         String stream = client.request("KEYS", "__granary:rejected:late:*").frame().items().getFirst().text();
         Frame entry = client.request("XRANGE", stream, "-", "+").frame().items().getFirst().items().get(1);
         assertThat(entry.items().subList(0, 4)).extracting(Frame::text)
@@ -213,7 +210,7 @@ final class WritingChangesTest {
             service.whileSilent(() -> {
                 client.request("SET", "other", "1").request("SET", "now:a", "x").request("GET", "other");
                 assertThat(text(client)).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> service.count("PUT a") == 1);
+                await().until(() -> service.count("PUT a") == 1);
                 assertThat(text(other.request("GET", "now:a"))).isEqualTo("x");
                 assertThat(service.rows()).isEmpty();
             });

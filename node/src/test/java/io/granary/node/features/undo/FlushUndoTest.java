@@ -12,7 +12,6 @@ import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.SampleValues;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 @Tag("system")
 class FlushUndoTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int DATABASES = 3;
 
     @TempDir
@@ -60,7 +58,7 @@ class FlushUndoTest {
     /** Undoes the flushes, and returns the number of keys that are back. */
     private static long undo(Connection client) {
         assertThat(client.ask("UNDO", "FLUSHALL").text()).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> number(client, "running") == 0);
+        await().until(() -> number(client, "running") == 0);
         assertThat(status(client).get("problem").text()).isEmpty();
         return number(client, "restored");
     }
@@ -98,7 +96,7 @@ class FlushUndoTest {
     }
 
     private static void awaitInSync(Connection replica) {
-        await().atMost(PATIENCE).until(() -> replica.ask("INFO", "replication").text().contains("master_link_status:up"));
+        await().until(() -> replica.ask("INFO", "replication").text().contains("master_link_status:up"));
     }
 
     /** Keys of all types, large ones included. */
@@ -144,7 +142,7 @@ class FlushUndoTest {
             client.ask("FLUSHALL");
         }
         try (LiveServer server = TestNode.start(directives); Connection client = server.connect()) {
-            await().atMost(PATIENCE).until(() -> client.ask("PING").text().equals("PONG"));
+            await().until(() -> client.ask("PING").text().equals("PONG"));
             assertThat(undo(client)).isZero();
         }
     }
@@ -157,11 +155,11 @@ class FlushUndoTest {
             awaitInSync(replica);
             client.ask("EVAL", "for i = 1, 1000 do redis.call('SET', 'key:' .. i, 'value') end", "0");
             client.ask("FLUSHALL");
-            await().atMost(PATIENCE).until(() -> number(replica, "deleted") > 0);
+            await().until(() -> number(replica, "deleted") > 0);
             undo(client);
             assertThat(integer(client.ask("DEL", "key:1"))).isEqualTo(1);
 
-            await().atMost(PATIENCE).until(() -> number(replica, "deleted") == 0);
+            await().until(() -> number(replica, "deleted") == 0);
             replica.ask("REPLICAOF", "NO", "ONE");
             assertThat(undo(replica)).isZero();
             assertThat(integer(replica.ask("EXISTS", "key:1"))).isZero();
@@ -187,10 +185,10 @@ class FlushUndoTest {
             awaitInSync(replica);
             client.ask("SET", "a", "1");
             client.ask("FLUSHALL");
-            await().atMost(PATIENCE).until(() -> number(replica, "deleted") > 0);
+            await().until(() -> number(replica, "deleted") > 0);
             undo(client);
 
-            await().atMost(PATIENCE).until(() -> number(replica, "deleted") == 0);
+            await().until(() -> number(replica, "deleted") == 0);
             assertThat(integer(client.ask("WAIT", "1", "30000"))).isEqualTo(1);
             assertThat(replica.ask("GET", "a").text()).isEqualTo("1");
             assertThat(client.ask("INFO", "stats").text()).contains("sync_full:1");
@@ -209,7 +207,7 @@ class FlushUndoTest {
         }
         try (LiveServer server = TestNode.start("--dir", folder.toString(), "--appendonly", "yes", "--rename-command", "MEMORY", "");
                 Connection client = server.connect()) {
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(client.ask("MGET", "a", "b").toString()).contains("1").contains("2"));
+            await().untilAsserted(() -> assertThat(client.ask("MGET", "a", "b").toString()).contains("1").contains("2"));
         }
     }
 
@@ -309,7 +307,7 @@ class FlushUndoTest {
             }
 
             client.ask("UNDO", "FLUSHALL");
-            await().atMost(PATIENCE).until(() -> number(client, "running") == 0);
+            await().until(() -> number(client, "running") == 0);
 
             assertThat(status(client).get("problem").text()).isEqualTo("the memory is full");
             assertThat(number(client, "restored")).isBetween(keys / 3L, keys * 2L / 3);
@@ -325,9 +323,9 @@ class FlushUndoTest {
         try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
             fill(client);
             client.ask("FLUSHALL");
-            await().atMost(PATIENCE).until(() -> number(client, "deleted") > 0);
+            await().until(() -> number(client, "deleted") > 0);
             client.ask("CONFIG", "SET", "undo-flush-seconds", "1");
-            await().atMost(PATIENCE).until(() -> number(client, "deleted") == 0);
+            await().until(() -> number(client, "deleted") == 0);
             assertThat(undo(client)).isZero();
             client.ask("CONFIG", "SET", "undo-flush-seconds", "0");
         }
@@ -355,7 +353,7 @@ class FlushUndoTest {
             }
             client.ask("FLUSHALL");
             undo(client);
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(
+            await().untilAsserted(() -> assertThat(
                     integer(client.ask("FT.SEARCH", "books", "river", "LIMIT", "0", "0").items().getFirst())).isEqualTo(25));
         }
     }

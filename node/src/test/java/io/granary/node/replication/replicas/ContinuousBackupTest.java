@@ -4,15 +4,12 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A client that keeps the replication stream as a backup gets all that a replica gets, but is none. */
-@ExtendWith(GenerousWaits.class)
 class ContinuousBackupTest {
 
     @Test

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
@@ -24,12 +23,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A replica such as Redis or Valkey, which announces no feature level, gets nothing that it does not know. */
-@ExtendWith(GenerousWaits.class)
 class OlderReplicasTest {
 
     private static final String[] NEW_COMMAND = {"XADD", "stream", "IDMP", "producer", "1", "*", "field", "value"};

@@ -4,7 +4,6 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
@@ -14,10 +13,8 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Clients that follow redirects (CLIENT CAPA) while FAILOVER changes the primary. */
-@ExtendWith(GenerousWaits.class)
 class RedirectsInFailoverTest {
 
     /** The next primary is still a replica, and would send the client back. */

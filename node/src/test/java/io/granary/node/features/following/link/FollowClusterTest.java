@@ -9,7 +9,6 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.SlotMoves;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.JvmCluster;
 import io.granary.node.trial.ProcessMachine;
@@ -34,12 +33,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A cluster follows another cluster, which has other shards. */
-@ExtendWith(GenerousWaits.class)
 @Tag("system")
 class FollowClusterTest {
 

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.CommandLine;
@@ -25,10 +24,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A cluster follows a real redis-server. */
-@ExtendWith(GenerousWaits.class)
 @Tag("system")
 class FollowRedisTest {
 

@@ -10,7 +10,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.ClientThreads;
-import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
@@ -19,20 +18,16 @@ import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Every change of the source arrives once and in order, whatever fails meanwhile. */
-@ExtendWith(GenerousWaits.class)
 @Tag("soak")
 class FollowThroughFailuresTest {
 
     private static final int KEYS = 40;
     private static final int LAST_MOVED_SLOT = 2000;
-    private static final Duration LONG = Duration.ofSeconds(90);
 
     /** The name of the link, which stays when the source fails over. */
     private String link = "";
@@ -77,7 +72,7 @@ class FollowThroughFailuresTest {
                 // it owns the home slot, so it is the runner. It has failed in the middle of a take-over
                 source.ask("CONFIG", "SET", "min-replicas-to-write", "1000001");
                 cluster.node(0).stop();
-                await().atMost(LONG).untilAsserted(() ->
+                await().untilAsserted(() ->
                         assertThat(source.ask("CONFIG", "GET", "min-replicas-to-write").items().getLast().text())
                         .isEqualTo("1"));
                 awaitReached(source, cluster);
@@ -92,7 +87,7 @@ class FollowThroughFailuresTest {
             replica.ask("REPLICAOF", "NO", "ONE");
             // the source does not name the next primary any more
             source.ask("CLIENT", "KILL", "TYPE", "replica");
-            await().atMost(LONG).until(() -> source.ask("INFO", "replication").text().contains("state=online"));
+            await().until(() -> source.ask("INFO", "replication").text().contains("state=online"));
             assertThatThrownBy(() -> source.ask("SHUTDOWN", "NOSAVE")).isInstanceOf(UncheckedIOException.class);
             try (Writer _ = new Writer(replica.port())) {
                 awaitReached(replica, cluster);
@@ -120,7 +115,7 @@ class FollowThroughFailuresTest {
     private void awaitReached(RedisServer source, EmbeddedCluster cluster) throws IOException {
         String offset = offset(source);
         try (Connection connection = Connection.to(cluster.node(1).port())) {
-            await().atMost(LONG).untilAsserted(() -> assertThat(connection.ask("CLUSTER", "FOLLOW", "REACHED", link, offset).text())
+            await().untilAsserted(() -> assertThat(connection.ask("CLUSTER", "FOLLOW", "REACHED", link, offset).text())
                     .as("%s of %s", connection.ask("CLUSTER", "FOLLOW", "STATUS").text(), offset).isEqualTo("1"));
         }
     }
