@@ -45,6 +45,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <argLine>${granary.jvm} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+              <skip>${granary.test.verify-only}</skip>
               <groups>(${granary.tags}) &amp; optimized</groups>
             </configuration>
           </execution>

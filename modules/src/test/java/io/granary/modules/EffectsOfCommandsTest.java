@@ -577,6 +577,7 @@ class EffectsOfCommandsTest {
     /** A large set knows only the second in which a member expires, and this second has not ended. */
     @ParameterizedTest
     @ValueSource(strings = {"SUNIONSTORE d s", "SINTERSTORE d s s", "SDIFFSTORE d s none", "SORT s ALPHA STORE d"})
+    @Tag("system")
     void aLargeSetLosesEachExpiredMemberBeforeItIsUsed(String request) {
         IntStream.range(0, 2000).forEach(i -> node.prepare("SADDEX s PX 500 MEMBERS 1 member:" + i));
         node.prepare("SADDEX s PX 5 MEMBERS 2 a 17");

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A JSON document that arrives as a list of parts. The leaves of its tree end within characters of all lengths. */
+@Tag("system")
 class LoadPartsTest {
 
     private static final String TEXT = "[\"" + "plain textä€😀".repeat(2500) + "\"]";
@@ -66,7 +67,6 @@ class LoadPartsTest {
     }
 
     @Test
-    @Tag("system")
     void aDocumentWithoutItsEndIsRemovedHereAndInTheLog() {
         server.record();
         assertThat(load(Arrays.copyOf(value, value.length - 1)).text()).contains("incomplete");
@@ -75,7 +75,6 @@ class LoadPartsTest {
     }
 
     @Test
-    @Tag("system")
     void aWrongByteInAStringIsFoundOnBothSidesOfTheEndOfALeaf() {
         for (int at = FIRST_LEAF_BYTES - 20; at < FIRST_LEAF_BYTES + 20; at++) {
             byte[] damaged = value.clone();

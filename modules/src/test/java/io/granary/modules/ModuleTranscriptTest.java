@@ -3,6 +3,7 @@ package io.granary.modules;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.Transcript;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -25,6 +26,7 @@ class ModuleTranscriptTest {
 
     @ParameterizedTest
     @MethodSource("transcripts")
+    @Tag("system")
     void aServerWithCompressionAnswers(Transcript transcript) {
         try (InProcess server = WithModules.server(false, NOW_MS).withChangingDictionaries()) {
             transcript.play(server);

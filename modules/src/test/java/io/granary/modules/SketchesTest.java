@@ -87,6 +87,7 @@ class SketchesTest {
 
     /** Every second item is one of five. With the default of 8 buckets in a row, they have to win their buckets by chance. */
     @Test
+    @Tag("system")
     void frequentItemsWinTheirBucketsWithTheSameChanceOnAReplica() {
         primary.prepare("TOPK.RESERVE k 5");
         replica.call().random().nextLong();

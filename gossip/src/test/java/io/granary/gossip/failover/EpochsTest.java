@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class EpochsTest {
@@ -52,6 +53,7 @@ final class EpochsTest {
     }
 
     @Test
+    @Tag("system")
     void manyNodesThatStartEqualEndDifferent() {
         Neighbourhood neighbourhood = new Neighbourhood();
         List<Machine> members = new ArrayList<>();

@@ -9,12 +9,14 @@ import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A voter confirms a question, and is replaced by a replica that knows nothing of it. Then one of the replica's voters confirms, too. The
  * node that has asked hears of no election, and must not take these two answers for those of a majority.
  */
+@Tag("system")
 final class ReplacedVoterTest {
 
     private static final String JOB = "ab".repeat(20);

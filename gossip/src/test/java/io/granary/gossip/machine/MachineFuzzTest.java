@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Peers send well-formed messages with random content. The state of the machine stays valid. */
 @Tag("seeded")
+@Tag("system")
 final class MachineFuzzTest {
 
     private static final int STEPS = 3000;

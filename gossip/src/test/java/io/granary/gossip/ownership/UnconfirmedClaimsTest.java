@@ -15,6 +15,7 @@ import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -70,6 +71,7 @@ final class UnconfirmedClaimsTest {
 
     /** The source's replica wins an election before any other node has received the target's claim. */
     @Test
+    @Tag("system")
     void aSlotThatTheSourcesSuccessorTakesBackIsOpenAgainAndKeepsItsKeys() {
         hood.isolate(target);
         close(target);
@@ -126,6 +128,7 @@ final class UnconfirmedClaimsTest {
     /** The source would give the slot up, and no node would claim it. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void aReplicaPassesNoClaimOnThatItsPrimaryHasOnlyAnnounced(boolean restart) {
         Machine listener = hood.replicaOf(target);
         target.paused = true;
@@ -144,6 +147,7 @@ final class UnconfirmedClaimsTest {
 
     /** The claim has reached only the target's replica, and not the target's disk. */
     @Test
+    @Tag("system")
     void aClaimThatTheTargetTakesUpAgainKeepsItsKeys() {
         Machine listener = hood.replicaOf(target);
         hood.isolate(target, listener);

@@ -45,6 +45,7 @@ final class CalmClusterTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aNodeSendsHardlyMoreThanAPingASecond(long seed) {
         startCalm(seed);
         long before = simulation.network().messages();
@@ -55,6 +56,7 @@ final class CalmClusterTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aDeadPrimaryIsReplacedWithinASecond(long seed) {
         startCalm(seed);
         simulation.node(1).kill(false);
@@ -63,6 +65,7 @@ final class CalmClusterTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aSilentPrimaryIsReplacedWhenThePingsAreOverdue(long seed) {
         startCalm(seed);
         simulation.node(1).kill(true);
@@ -84,6 +87,7 @@ final class CalmClusterTest {
     /** The last tick may be longer ago than the new timeout, which does not mean that the process stood still. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aPrimaryServesOnWhileItsNodeTimeoutBecomesShorter(long seed) {
         startCalm(seed);
         SimulatedNode primary = simulation.node(1);

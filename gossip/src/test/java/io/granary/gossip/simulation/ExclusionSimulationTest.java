@@ -90,7 +90,7 @@ final class ExclusionSimulationTest {
     /** The machine has the primary of one shard and a replica of another. So an election and an exclusion need the same two voters. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
+    @Tag("system")
     void allShardsGoOnWithinTheNodeTimeoutAndASecondWhenAMachineIsLost(long seed) {
         start(seed, 1 + (int) (seed % 2));
         Voting.begin(simulation, List.of(member(0, 0), member(0, 1), member(1, 0)));
@@ -105,6 +105,7 @@ final class ExclusionSimulationTest {
 
     /** The replica has never heard of its exclusion, and its primary cannot tell it any more. */
     @Test
+    @Tag("system")
     void anExcludedReplicaTakesOverOnlyByForce() {
         start(1, 1);
         SimulatedNode replica = exclude(member(0, 1));
@@ -123,6 +124,7 @@ final class ExclusionSimulationTest {
     }
 
     @Test
+    @Tag("system")
     void anExcludedReplicaIsElectedAgainWhenItHasCaughtUp() {
         start(1, 1);
         SimulatedNode replica = exclude(member(0, 1));
@@ -135,6 +137,7 @@ final class ExclusionSimulationTest {
 
     /** Without the exclusion, the last replica would wait for the offset of the silent one. */
     @Test
+    @Tag("system")
     void theOtherReplicaTakesOverAlone() {
         start(1, 2);
         exclude(member(0, 1));

@@ -101,6 +101,7 @@ final class FailoverTest {
     /** The old primary stays contested while it is down, but no answer of its successor can change that. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aPrimaryThatStaysDownCausesNoMoreMessages(long seed) {
         start(seed, 9);
         long before = messagesInTwoSeconds();
@@ -174,6 +175,7 @@ final class FailoverTest {
     /** The pause between elections that fail grows to seconds. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void anAgreedFailoverDoesNotWaitForThePauseOfEarlierElections(long seed) {
         start(seed, 6);
         Voting.begin(simulation, simulation.nodes().subList(0, 3));
@@ -241,6 +243,7 @@ final class FailoverTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aCandidateThatDiesAfterAskingIsFollowedByItsSibling(long seed) {
         start(seed, 9);
         node(1).kill(false);
@@ -275,6 +278,7 @@ final class FailoverTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void aPrimaryWhoseSuccessorDoesNotComeGoesOn(long seed) {
         start(seed, 6);
         boolean dies = simulation.random().nextBoolean();

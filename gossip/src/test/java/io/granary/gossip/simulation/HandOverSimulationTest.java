@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * faults, each slot has one owner with all its data, and no move is stuck.
  */
 @Tag("seeded")
+@Tag("system")
 final class HandOverSimulationTest {
 
     private static final int SEEDS_OF_A_BUILD = 6;
@@ -30,7 +31,6 @@ final class HandOverSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
     void slotsMoveWholeOrNotAtAll(long seed) {
         Simulation simulation = new Simulation(seed);
         RandomGenerator random = simulation.random();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands that ask the voters neither bring a replaced primary back, nor stop its successor for good. */
@@ -29,6 +30,7 @@ final class OnePrimaryForEachShardTest extends OnQuorumCluster {
 
     /** Only the sibling knows of the last slot of the old primary, and is elected for it beside the successor. */
     @Test
+    @Tag("system")
     void aSecondPrimaryOfAShardBeginsAShardOfItsOwn() {
         start(5);
         SimulatedNode old = node(2);

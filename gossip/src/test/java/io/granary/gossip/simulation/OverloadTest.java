@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A node gets so little of the processor that its answers take longer than the node timeout. Its host still accepts connections. */
 @Tag("seeded")
+@Tag("system")
 final class OverloadTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;
@@ -23,7 +24,6 @@ final class OverloadTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
     void peersRarelyConnectAnewAndTheClusterHealsAfterwards(long seed) {
         Simulation simulation = new Simulation(seed);
         simulation.start(1 + PEERS, NODE_TIMEOUT_MS);

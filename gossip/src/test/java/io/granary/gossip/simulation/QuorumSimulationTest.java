@@ -33,7 +33,7 @@ final class QuorumSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
+    @Tag("system")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         Simulation simulation = new Simulation(seed);
         int replicas = 1 + simulation.random().nextInt(3);
@@ -143,6 +143,7 @@ final class QuorumSimulationTest {
 
     /** The primary has acknowledged writes without the replica since its restart. */
     @Test
+    @Tag("system")
     void aRestartedReplicaIsNotElectedBeforeItHasCaughtUp() {
         Simulation simulation = new Simulation(1);
         start(simulation, 1, 1000);

@@ -21,7 +21,7 @@ final class SeededSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
+    @Tag("system")
     void aClusterThatWasMistreatedHeals(long seed) {
         mistreat(seed);
     }

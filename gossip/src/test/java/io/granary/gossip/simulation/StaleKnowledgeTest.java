@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An outdated position or in-sync record decides no election. The scenarios come from the Spin models of the in-sync set. */
@@ -36,6 +37,7 @@ final class StaleKnowledgeTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void aDamagedNodeVouchesOnlyWhenItHasCaughtUpAgain() {
         SimulatedNode sibling = startThreeMembers();
         sibling.replication().save();
@@ -51,6 +53,7 @@ final class StaleKnowledgeTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void theSuccessorOfAVoterStoresTheRecordsOfOtherShards() {
         start(5);
         SimulatedNode joined = join();

@@ -6,6 +6,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A disk stores nothing more between a decision and its save. No client and no other node may rely on that decision. */
@@ -15,6 +16,7 @@ final class StoredDecisionTest extends OnQuorumCluster {
 
     /** After their first restart the voters wait for the successor, which might be their own replica. */
     @Test
+    @Tag("system")
     void votersThatForgetTheSuccessorLoseNoWrite() {
         start(3);
         List<SimulatedNode> voters = nodes(2, 3);
@@ -71,6 +73,7 @@ final class StoredDecisionTest extends OnQuorumCluster {
 
     /** After a crash it would vote and pledge again, beside its successor. */
     @Test
+    @Tag("system")
     void aReplacedPrimaryStaysContestedUntilItHasStoredItsNewRole() {
         start(3);
         replica.ask(FAILOVER, _ -> { });
@@ -98,6 +101,7 @@ final class StoredDecisionTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void aClaimThatCannotBeStoredIsNotTold() {
         start(3);
         int slot = slotsOf(node(2)).getLast();

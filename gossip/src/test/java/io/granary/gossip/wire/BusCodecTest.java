@@ -197,6 +197,7 @@ final class BusCodecTest {
 
     @Test
     @Tag("seeded")
+    @Tag("system")
     void noMutationOfAFrameEscapesTheDecoder() {
         long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);

@@ -170,6 +170,7 @@ class BloomFilterTest {
     }
 
     @Test
+    @Tag("system")
     void chunksMakeTheSameFilters() throws NoSuchAlgorithmException {
         addNumbered(30_000);
         String digest = digest();

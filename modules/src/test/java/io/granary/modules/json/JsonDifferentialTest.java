@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random changes of random documents have the result that the same change has on a tree of Jackson's. */
 @Tag("seeded")
+@Tag("system")
 class JsonDifferentialTest {
 
     private static final int CHANGES = 250;

@@ -6,12 +6,14 @@ import io.granary.modules.WithModules;
 import io.granary.slots.transcript.InProcess;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Searches that read many documents let other clients work meanwhile, whatever part of them takes long. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class SearchStepsTest {
 
     /** Each word takes two steps. The few vectors take one. */

@@ -8,6 +8,7 @@ import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The lines of a GEOSHAPE field without FLAT are the shortest ways on the globe. Each shape is in an index of either kind. */
@@ -94,6 +95,7 @@ class SphericalShapesTest {
     }
 
     @Test
+    @Tag("system")
     void theBorderBelongsToAShapeOfAnySize() {
         for (double size = 1e-5; size < 20; size *= 3) {
             for (double west = -170; west < 150; west += 41.3) {

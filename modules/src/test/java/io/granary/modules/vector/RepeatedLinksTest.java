@@ -86,6 +86,7 @@ class RepeatedLinksTest {
 
     /** EF 1 in the request would lead to other links, so the links must come from the request. */
     @Test
+    @Tag("system")
     void aReplicaDoesNotSearch() {
         Random random = new Random(5);
         for (int i = 0; i < NAMES; i++) {

@@ -9,10 +9,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The scores of VSIM follow from the angle between two vectors, for every number of components and every quantisation. */
+@Tag("system")
 class VectorDistanceTest {
 
     private static final double ACCURACY = 1e-4;

@@ -125,6 +125,7 @@ class EffectsTest {
     }
 
     @Test
+    @Tag("system")
     void nothingIsLeftOfAClearedUnit() {
         for (int i = 0; i < 100_000; i++) {
             effects.request(i % 2, 2).arg("DEL").arg(i);

@@ -40,6 +40,7 @@ class LiteralIndexTest {
 
     @Test
     @Tag("seeded")
+    @Tag("system")
     void eachMatchingPatternIsACandidateOnce() {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("LiteralIndexTest: seed " + seed);

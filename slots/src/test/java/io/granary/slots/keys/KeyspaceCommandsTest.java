@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ class KeyspaceCommandsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1", "false, 10", "false, 5000", "true, 1", "true, 10", "true, 300", "true, 5000"})
+    @Tag("system")
     void aScanFindsEveryKeyThatIsThereThroughout(boolean clustered, int count) {
         try (InProcess server = new InProcess(clustered, NOW_MS)) {
             for (int i = 0; i < KEYS; i++) {

@@ -132,6 +132,7 @@ class BlockingKeysTest {
     }
 
     @Test
+    @Tag("system")
     void aClientWhoseLastKeyDoesNotFitWaitsForNone() {
         Client client = Client.of(0, ValueType.LIST, null, List.of(KEY, new byte[(int) region.size()]));
         assertThatThrownBy(() -> waiting.add(client)).isInstanceOf(MemoryExhaustedException.class);
@@ -142,6 +143,7 @@ class BlockingKeysTest {
     /** The model is Redis's algorithm: one queue, and each consumer of the stream that finds nothing goes to its end. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void consumersOfSeveralStreamsAreServedAsIfEachHadTried() {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("BlockingKeysTest: seed " + seed);

@@ -57,6 +57,7 @@ class CompactionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void thePagesFollowTheData(boolean clustered) {
         try (Fixture fixture = new Fixture(clustered)) {
             thinOut(fixture);
@@ -109,6 +110,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("system")
     void aScanSeesEachKeyOnce() {
         try (Fixture fixture = new Fixture(false)) {
             thinOut(fixture);
@@ -120,6 +122,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("system")
     void flushedKeysStayWhereTheyAreAndCauseNoFurtherRound() {
         try (Fixture fixture = new Fixture(false)) {
             thinOut(fixture);
@@ -138,6 +141,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("system")
     void nothingMovesUnderALockThatTheThreadAlreadyHolds() {
         try (Fixture fixture = new Fixture(false)) {
             thinOut(fixture);
@@ -152,6 +156,7 @@ class CompactionTest {
     /** The writers have slots with locks of their own, but the same heap. So they allocate and free while slabs are closed and opened. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void writersOfTheSameHeapLoseNothing() {
         long seed = Seeds.first();
         try (Fixture fixture = new Fixture(true)) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory, the work and the dictionaries of compressed values. {@code CompressedTwinTest} checks their contents. */
@@ -92,6 +93,7 @@ class CompressedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void readsAndDeletionsStayWithinTheBudgetOfOpenValues() {
         fill();
         repeat(100, "SET long# ~~~~~");

@@ -39,6 +39,7 @@ class EvictionTest {
     @ParameterizedTest
     @CsvSource({"false, ALLKEYS_LRU", "true, ALLKEYS_LRU", "false, ALLKEYS_LFU", "false, VOLATILE_LRU", "true, VOLATILE_LFU",
         "false, VOLATILE_TTL", "true, VOLATILE_TTL"})
+    @Tag("system")
     void theWorstGoFirstMoreOrLess(boolean clustered, EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(clustered)) {
             fill(fixture, policy);
@@ -91,6 +92,7 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ALLKEYS_RANDOM", "VOLATILE_RANDOM", "VOLATILE_LRU", "ALLKEYS_LFU", "NOEVICTION"})
+    @Tag("system")
     void itFailsOnlyWhenNothingMayGoAnyMore(EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(true)) {
             fill(fixture, policy);

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,6 +15,7 @@ class ExpiryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void deadKeysGoAndNoOthers(boolean clustered) {
         try (Fixture fixture = new Fixture(clustered)) {
             Set<String> dying = new HashSet<>();
@@ -59,6 +61,7 @@ class ExpiryTest {
     /** A step ends when few of the sampled keys have expired. With the highest effort, a hundredth is not few. */
     @ParameterizedTest
     @ValueSource(ints = {1, 10})
+    @Tag("system")
     void theEffortDecidesWhenAStepEnds(int effort) {
         try (Fixture fixture = new Fixture(false)) {
             for (int i = 0; i < 50_000; i++) {

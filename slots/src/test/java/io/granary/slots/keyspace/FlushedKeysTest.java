@@ -252,6 +252,7 @@ class FlushedKeysTest {
     /** Flushes of keys that are kept or not, with snapshots and undone in part, never lose count of the memory. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void theMemoryIsCountedExactlyInAnyOrder() {
         long seed = Seeds.first();
         Random random = new Random(seed);

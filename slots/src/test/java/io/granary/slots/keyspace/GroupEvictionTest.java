@@ -6,6 +6,7 @@ import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,6 +42,7 @@ class GroupEvictionTest {
 
     @ParameterizedTest
     @EnumSource(EvictionPolicy.class)
+    @Tag("system")
     void onlyKeysOfTheGroupGoByItsPolicy(EvictionPolicy policy) {
         for (boolean clustered : new boolean[] {false, true}) {
             try (Fixture fixture = new Fixture(clustered)) {
@@ -75,6 +77,7 @@ class GroupEvictionTest {
     }
 
     @Test
+    @Tag("system")
     void aFewKeysAmongManyAreFoundAndThenThereAreNoMore() {
         try (Fixture fixture = new Fixture(false)) {
             define(fixture, "cache", "queue");
@@ -87,6 +90,7 @@ class GroupEvictionTest {
     }
 
     @Test
+    @Tag("system")
     void aSearchThatTakesLongIsContinuedLater() {
         try (Fixture fixture = new Fixture(false)) {
             define(fixture, "cache", "queue");

@@ -8,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeyHashTest {
@@ -44,6 +45,7 @@ class KeyHashTest {
     }
 
     @Test
+    @Tag("system")
     void positionsAndTagsAreEven() {
         int[] positions = new int[64];
         int[] tags = new int[256];

@@ -7,6 +7,7 @@ import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,6 +47,7 @@ class LargeRegionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void keysAreFoundChangedAndFreedAtAnyAddress(boolean clustered) {
         try (Fixture fixture = new Fixture(clustered, 1, memory)) {
             fill(fixture);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ class MissesTest {
     /** The cache turns over in about three seconds, a quarter of an hour, and three days. */
     @ParameterizedTest
     @CsvSource({"3, 7, 0.88", "1000, 7, 0.88", "300000, 7, 0.88", "3, 1, 0.97", "300000, 1, 0.97"})
+    @Tag("system")
     void hitsMissLessThanLruAtEachPace(long requestMs, int sizes, double ratioMax) {
         ToIntFunction<Cache> zipf = cache -> new Random(1).doubles(8000).mapToInt(share -> (int) Math.pow(4000, share))
                 .map(rank -> cache.read("key:" + rank, sizes == 1 ? VALUE_BYTES : 16 << rank % sizes)).skip(3000).sum();

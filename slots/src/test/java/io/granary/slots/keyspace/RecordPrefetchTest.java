@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.lang.foreign.ValueLayout;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RecordPrefetchTest {
@@ -39,6 +40,7 @@ class RecordPrefetchTest {
      * One thread writes and removes in a slot while another reads ahead without its lock, through all sizes of the table.
      */
     @Test
+    @Tag("system")
     void readingAheadMayRaceWithEverything() throws InterruptedException {
         try (Fixture fixture = new Fixture(false)) {
             SlotStore store = fixture.only();

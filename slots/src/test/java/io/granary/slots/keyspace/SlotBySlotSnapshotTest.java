@@ -103,6 +103,7 @@ class SlotBySlotSnapshotTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("seeded")
+    @Tag("system")
     void theCopyAndTheChangesBehindItAreTheWhole(long seed) {
         Random random = new Random(seed);
         try (Fixture fixture = new Fixture(true)) {

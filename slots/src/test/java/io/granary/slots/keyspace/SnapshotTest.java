@@ -343,6 +343,7 @@ class SnapshotTest {
     }
 
     @Test
+    @Tag("system")
     void aStepShowsLittleUnderOneLock() {
         try (Fixture fixture = new Fixture(false)) {
             for (int i = 0; i < 2_000; i++) {

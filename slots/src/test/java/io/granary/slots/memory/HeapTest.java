@@ -52,6 +52,7 @@ class HeapTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("seeded")
+    @Tag("system")
     void blocksNeverOverlapAndAllIsAccountedFor(long seed) {
         Random random = new Random(seed);
         Heap[] heaps = {new Heap(memory), new Heap(memory)};

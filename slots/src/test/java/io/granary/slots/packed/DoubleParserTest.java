@@ -66,6 +66,7 @@ class DoubleParserTest {
     }
 
     @Test
+    @Tag("system")
     void shortDecimalsAreRoundedAsLongOnes() {
         long seed = 3;
         Random random = new Random(seed);

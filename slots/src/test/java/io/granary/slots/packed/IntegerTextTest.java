@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ class IntegerTextTest {
     }
 
     @Test
+    @Tag("system")
     void eachPositionOfEachLengthAcceptsOnlyDigits() {
         for (int length = 1; length < IntegerText.BYTES_MAX; length++) {
             for (int at = 0; at < length; at++) {

@@ -182,6 +182,7 @@ class ExpiringSortedSetTest {
 
     /** A replica must not look for all of them in each command, because it needs the time to remove them. */
     @Test
+    @Tag("system")
     void veryManyExpiredMembersCountUntilThePrimaryRemovesThem() {
         try (server) {
             String all = IntStream.rangeClosed(0, ScoredMembers.HIDDEN_MAX).mapToObj(i -> "m" + i).collect(Collectors.joining(" 1 "));

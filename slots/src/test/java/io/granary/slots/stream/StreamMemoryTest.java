@@ -3,9 +3,11 @@ package io.granary.slots.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.transcript.InProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory of a long stream. */
+@Tag("system")
 class StreamMemoryTest {
 
     private static final int ENTRIES = 5000;

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("optimized")
+@Tag("system")
 class StringCommandsTest {
 
     private static final int ROUNDS_MAX = 500;

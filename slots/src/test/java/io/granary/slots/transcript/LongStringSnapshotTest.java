@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,6 +120,7 @@ class LongStringSnapshotTest {
             "SETRANGE key 999420 changed-here", "BITFIELD key INCRBY u8 2400000 1 SET i64 8028130 -1 INCRBY u8 #2000002 1",
             "APPEND key more; SETRANGE key 2000000 changed", "EXPIRE key 100; PERSIST key", "SET key short", "DEL key", "FLUSHALL SYNC",
             "RENAME key a-longer-name; SETRANGE a-longer-name 999420 changed", "MOVE key 1"})
+    @Tag("system")
     void aCommonChangeCopiesLittle(String requests) {
         readFirstPiece();
         long before = pageBytes();

@@ -38,6 +38,7 @@ class TranscriptTest {
 
     @ParameterizedTest
     @MethodSource({"standalone", "ofLaterVersions"})
+    @Tag("system")
     void aServerWithCompressionAnswers(Transcript transcript) {
         try (InProcess server = new InProcess(false, NOW_MS).withChangingDictionaries()) {
             transcript.play(server);

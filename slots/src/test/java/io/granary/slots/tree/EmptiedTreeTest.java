@@ -8,6 +8,7 @@ import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Freed memory keeps its content here, as on a real node: a path that still leads through freed nodes must not be followed. */
@@ -22,6 +23,7 @@ class EmptiedTreeTest {
     }
 
     @Test
+    @Tag("system")
     void aListKeepsItsOtherElementsWhileItIsEmptiedFromTheFront() {
         try (TestSlot slot = new TestSlot(1L << 28, new MemoryOptions(false, false))) {
             PlaceTree list = new PlaceTree(slot.memory);

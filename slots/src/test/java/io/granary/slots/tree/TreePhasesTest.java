@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.FieldSource;
  * the neighbour that is already thin.
  */
 @Tag("seeded")
+@Tag("system")
 class TreePhasesTest {
 
     static final List<Structure> STRUCTURES = List.of(Structure.HASH, Structure.SET, Structure.SORTED_SET, Structure.STREAM,
@@ -52,7 +53,6 @@ class TreePhasesTest {
 
     @ParameterizedTest
     @FieldSource("STRUCTURES")
-    @Tag("system")
     void aSnapshotReadsADeepTreeAsItWasBeforeEachPhase(Structure structure) {
         create(structure, 4);
         inSnapshots = true;
@@ -62,7 +62,6 @@ class TreePhasesTest {
 
     @ParameterizedTest
     @FieldSource("STRUCTURES")
-    @Tag("system")
     void aTreeWithFullSizedNodesKeepsItsStructure(Structure structure) {
         create(structure, Integer.MAX_VALUE);
         play(4 * TreeKind.of(TreeCheck.trees(model.slot.heap(), model.head).getFirst().kind()).childrenMax(),

@@ -133,6 +133,7 @@ class ExpiredElementsTest {
     /** Also the set goes with its last member. */
     @ParameterizedTest
     @CsvSource({"S, ''", "Z, '1 '"})
+    @Tag("system")
     void membersOfSetsExpire(String type, String score) {
         try (InProcess server = new InProcess(false, nowMs)) {
             ExpiredElements elements = fieldsOf(server);

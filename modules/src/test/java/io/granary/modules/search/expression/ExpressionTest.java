@@ -7,6 +7,7 @@ import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -137,6 +138,7 @@ class ExpressionTest {
     }
 
     @Test
+    @Tag("system")
     void anExpressionMayBeLongButNotDeep() {
         assertThat(evaluate("1" + "+1".repeat(30_000))).isEqualTo(Value.of(30_001));
         assertThat(evaluate("(".repeat(49) + "1" + ")".repeat(49))).isEqualTo(Value.of(1));

@@ -155,6 +155,7 @@ class AggregationTest {
     }
 
     @Test
+    @Tag("system")
     void aReplyThatNeedsManyStepsIsWhole() throws IOException {
         String rows = ask(Shop.ofSize(20_000), "LOAD 1 @name");
         assertThat(rows).startsWith("[20000 [name n0] [name n1] ").endsWith(" [name n19999]]");

@@ -54,6 +54,7 @@ class SweepTest {
     }
 
     @Test
+    @Tag("system")
     void aColumnKeepsTheEntriesOfTheOtherDocuments() {
         DocumentColumn column = new DocumentColumn(memory, ENTRY_BYTES);
         for (int document = 0; document < DOCUMENTS; document++) {

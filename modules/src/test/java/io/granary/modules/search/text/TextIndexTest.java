@@ -177,6 +177,7 @@ class TextIndexTest {
 
     @Test
     @Tag("seeded")
+    @Tag("system")
     void phrasesAreThoseThatAScanOfAllTextsFinds() {
         long seed = Seeds.first();
         Random random = new Random(seed);
