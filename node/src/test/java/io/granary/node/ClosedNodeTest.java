@@ -7,6 +7,7 @@ import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import io.netty.buffer.PooledByteBufAllocator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,6 +16,7 @@ class ClosedNodeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
+    @Tag("system")
     void returnsItsBuffers(String clustered) {
         TestNode node = TestNode.start("--cluster-enabled", clustered);
         PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.node().allocator();

@@ -81,6 +81,7 @@ class DamagedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void aReadGetsAnErrorAndTheKeyIsAProblemUntilItIsRemoved() {
         try (TestNode node = start(); Connection client = node.connect()) {
             for (Sample sample : Sample.values()) {
@@ -179,6 +180,7 @@ class DamagedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void aFrameThatCannotBeExpandedIsADamagedValue() {
         try (TestNode node = start("--compression", "yes"); Connection client = node.connect()) {
             ask(client, "MSET a 1 b 2 c 3");

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -130,6 +131,7 @@ class SeedScenariosTest {
     }
 
     @Test
+    @Tag("system")
     void a09ListingManyKeys() {
         for (int keys : List.of(2_000, 20_000)) {
             client.cli("FLUSHALL");

@@ -9,6 +9,7 @@ import io.granary.slots.kit.Connection;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -74,6 +75,7 @@ class UserLimitsTest {
     }
 
     @Test
+    @Tag("system")
     void furtherRequestsWaitForTheirTurn() {
         try (Connection client = Connection.raw(node); Connection other = Connection.raw(node)) {
             client.cli("AUTH", "shop", "secret");

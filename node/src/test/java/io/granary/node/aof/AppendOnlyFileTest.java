@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +97,7 @@ class AppendOnlyFileTest {
 
     @ParameterizedTest
     @EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
+    @Tag("system")
     void anotherServerGoesOnWithTheFiles(Kind first, Kind second) {
         String digest;
         try (LiveServer server = start(first); Connection client = server.connect()) {
@@ -133,6 +135,7 @@ class AppendOnlyFileTest {
     @ParameterizedTest
     @EitherServer({"GRANARY, GRANARY, yes", "GRANARY, REDIS, yes", "REDIS, GRANARY, yes",
             "GRANARY, GRANARY, no", "GRANARY, REDIS, no", "REDIS, GRANARY, no"})
+    @Tag("system")
     void filesWithTimestampsAreLoaded(Kind writer, Kind reader, String snapshotBase) throws IOException {
         String digest;
         try (LiveServer server = start(writer, "--aof-timestamp-enabled", "yes", "--aof-use-rdb-preamble", snapshotBase);
@@ -171,6 +174,7 @@ class AppendOnlyFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"always", "everysec", "no"})
+    @Tag("system")
     void whatWasAcknowledgedIsThereAfterAStopInTheMiddle(String sync) {
         for (int round = 0; round < 3; round++) {
             List<Writer> writers = Stream.of("a", "b", "c").map(key -> new Writer(0, number -> List.of("SET", key, number))).toList();

@@ -174,6 +174,7 @@ class LogWriterTest {
     }
 
     @Test
+    @Tag("system")
     void whatAFullDiskDidNotTakeIsWrittenLater() throws IOException {
         start("always");
         long before = set("a");
@@ -193,6 +194,7 @@ class LogWriterTest {
 
     /** Clients cannot write during the failure, so no change follows that could end it. */
     @Test
+    @Tag("system")
     void aFailureEndsAlthoughOnlyTheFirstLinesWereMissing() throws IOException {
         disk.writeFailure = "No space left on device";
         start("everysec");

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A node loses its power after any operation on its files. It then starts with all writes that it had promised to be on disk. Each test
  * runs once, and starts a new node for each of its {@link CrashImages}.
  */
+@Tag("system")
 class PowerLossTest {
 
     private static final String APPEND_ONLY = "--appendonly yes";
@@ -45,7 +46,6 @@ class PowerLossTest {
     }
 
     @Simulated
-    @Tag("system")
     void anAcknowledgedWriteSurvivesARewriteWithAppendfsyncAlways() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync always");
         crashes.promise(write());
@@ -60,7 +60,6 @@ class PowerLossTest {
 
     /** The old file has a write without an fsync when the new file begins. */
     @Simulated
-    @Tag("system")
     void aWriteThatWaitaofConfirmsSurvivesARewrite() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync everysec");
         writeToDisk();
@@ -75,7 +74,6 @@ class PowerLossTest {
 
     /** The new process reads a write that only the operating system has. */
     @Simulated
-    @Tag("system")
     void aWriteOfAKilledProcessSurvivesWithTheLaterOnes() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync no");
         write();
@@ -89,7 +87,6 @@ class PowerLossTest {
     }
 
     @Simulated
-    @Tag("system")
     void aFileThatIsTurnedOnHasAllDataWhenWaitaofSaysSo() throws IOException, StartFailure {
         start("--appendonly no");
         write();
@@ -101,7 +98,6 @@ class PowerLossTest {
     }
 
     @Simulated
-    @Tag("system")
     void anAcknowledgedWriteSurvivesTheRewriteOfACompressedBase() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync always --rdbcompression zstd");
         crashes.promise(write());
@@ -117,7 +113,6 @@ class PowerLossTest {
     }
 
     @Simulated
-    @Tag("system")
     void aSavedWriteSurvivesTheNextSaveOfACompressedFile() throws IOException, StartFailure {
         saveTwice("--appendonly no --rdbcompression lz4");
     }

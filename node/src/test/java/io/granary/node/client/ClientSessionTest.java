@@ -154,6 +154,7 @@ class ClientSessionTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("system")
     void pausesAndPartsDoNotDisturbTheOrder(long seed) {
         Random random = new Random(seed);
         StringBuilder requests = new StringBuilder();

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which changes a node appends to its replication log, when, and under which locks. */
@@ -287,6 +288,7 @@ class UnitsTest {
     }
 
     @Test
+    @Tag("system")
     void whatWasSetBeforeMemoryWasUsedUpIsTold() {
         for (int size = 128 << 20, i = 0; size >= 64 << 10; size /= 2, i++) {
             client.send("SETRANGE fill" + i + " " + size + " x\r\n");

@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With DEBUG DROP-CLUSTER-PACKET-FILTER, a node ignores one type of message until the filter is removed. */
+@Tag("system")
 class DroppedMessagesTest {
 
     private static final String MEET = "2";

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ final class GossipDriverTest {
     }
 
     @Simulated
+    @Tag("system")
     void threeNodesMeetLoseOneAndTakeItBack() throws IOException {
         try (BusNode one = start("one"); BusNode two = start("two")) {
             NodeId third;

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -128,6 +129,7 @@ class SlotStatsTest {
             ORDERBY key-count UP          ; ERR syntax error
             ORDERBY key-count ASC DESC    ; ERR Multiple filters of the same type are disallowed.
             """)
+    @Tag("system")
     void whatMakesNoSenseIsRefusedInValkeysWords(String arguments, String error) {
         assertThat(client.cli(("CLUSTER SLOT-STATS " + arguments).split(" "))).isEqualTo("(error) " + error);
     }

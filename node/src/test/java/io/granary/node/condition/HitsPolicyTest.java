@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 
 /** The uses and idle times of {@code allkeys-hits} go with the keys. All keys are in slot 0, and about 150 fit. */
 class HitsPolicyTest {
@@ -18,6 +19,7 @@ class HitsPolicyTest {
     private static final String[] GROUP = {"--memory-group", "cache pattern {06S}* limit 160kb policy allkeys-hits"};
 
     @Simulated
+    @Tag("system")
     void aSlotMoveThereAndBackKeepsTheUses() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, GROUP)) {
             makePopular(cluster.node(0));
@@ -43,6 +45,7 @@ class HitsPolicyTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPromotedReplicaHasThePopularKeysAndLearnsTheirUses() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, GROUP)) {
             EmbeddedNode replica = cluster.node(1);

@@ -144,6 +144,7 @@ class SavesTest {
     /** Granary's save after FLUSHALL runs in the background. The delay lets it last until the next request arrives. */
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aSaveMayFollowAFlushallAtOnce(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--save", "3600 1000000"); Connection client = server.connect()) {
             client.ask("CONFIG", "SET", "rdb-key-save-delay", "100000");
@@ -326,6 +327,7 @@ class SavesTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aSavePointSaves(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--save", "1 2"); Connection client = server.connect()) {
             client.ask("SET", "a", "1");

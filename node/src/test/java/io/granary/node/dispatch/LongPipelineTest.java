@@ -29,6 +29,7 @@ class LongPipelineTest {
     /** With an append-only file, the replies to writes wait until the file has them. */
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
+    @Tag("system")
     void otherClientsOfTheEventLoopAreServedMeanwhile(String appends) {
         try (TestNode node = TestNode.start("--io-threads", "1", "--appendonly", appends); Connection other = node.connect();
                 Connection busy = Connection.raw(node)) {
@@ -55,6 +56,7 @@ class LongPipelineTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"auto", "nio"})
+    @Tag("system")
     void receivedRequestsStillRunIfTheClientIsGone(String transport) {
         try (TestNode node = TestNode.start("--io-threads", "1", "--io-transport", transport); Connection other = node.connect();
                 Connection gone = Connection.raw(node)) {

@@ -27,6 +27,7 @@ final class EmbeddedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
+    @Tag("system")
     void aClientFindsEveryKeyOnItsNode() {
         Path directory;
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3);
@@ -87,6 +88,7 @@ final class EmbeddedClusterTest {
     }
 
     @Simulated
+    @Tag("system")
     void theFirstWriteAfterARestGetsItsLease() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = JedisClients.connection(cluster.node(0).port())) {
             // INFO shows 0 already in the last millisecond of the lease

@@ -96,6 +96,7 @@ final class LostSourceTest {
 
     /** A target without an answer does not hold up the end. */
     @Simulated
+    @Tag("system")
     void anExportCanBeCancelledWhileItsTargetDoesNotAnswer() {
         target.ask("CLIENT", "PAUSE", "60000", "WRITE");
         try {
@@ -129,6 +130,7 @@ final class LostSourceTest {
 
     /** A source runs four exports at a time. Another one that waits for its turn can be cancelled, too. */
     @Simulated
+    @Tag("system")
     void anImportEndsIfItIsCancelledBeforeItsTurnAtTheSource() {
         SlotTags tags = new SlotTags();
         source.ask("CONFIG", "SET", "rdb-key-save-delay", "60000000");

@@ -119,6 +119,7 @@ final class ReplicaInClusterTest {
     }
 
     @Simulated
+    @Tag("system")
     void onTheMinoritySideReadsAreAnsweredWhereThatIsAllowed() {
         primary.configSet("cluster-node-timeout", "1000");
         for (int i : new int[] {1, 2, 4, 5}) {

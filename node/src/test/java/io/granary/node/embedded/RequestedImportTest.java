@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,6 +122,7 @@ final class RequestedImportTest {
 
     /** A source runs four exports at a time, so a request may wait for long. */
     @Test
+    @Tag("system")
     void aNodeStopsWhileTheSourceHasNotBegunItsImport() throws IOException {
         SlotTags tags = new SlotTags();
         try (EmbeddedCluster three = EmbeddedCluster.start(3);

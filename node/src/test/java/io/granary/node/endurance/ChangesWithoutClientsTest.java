@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Changes that a node makes by itself, and that others rely on as soon as they are done. No client waits until the append-only file has
  * them, but a crash must not take them back.
  */
+@Tag("system")
 class ChangesWithoutClientsTest {
 
     private static final int KEYS = 2000;
@@ -37,7 +38,6 @@ class ChangesWithoutClientsTest {
 
     /** An operator sees the end of an undo, and repeats it no more. */
     @Simulated
-    @Tag("system")
     void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException {
         try (JvmServer node = new JvmServer(folder, List.of("--appendonly", "yes"))) {
             node.start();
@@ -86,7 +86,6 @@ class ChangesWithoutClientsTest {
 
     /** The source deletes the keys of a slot when the target owns it. */
     @Simulated
-    @Tag("system")
     void keysOfASlotThatHasArrivedOutliveALossOfPower() throws IOException {
         Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
         ClusterPlan plan = ClusterPlan.of(2, 0, "--appendonly", "yes")

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
 /** With {@code min-replicas-to-write 1}, both nodes of a failover have no replica for a moment. */
+@Tag("system")
 class FailoverWithMinReplicasTest {
 
     private static final int FAILOVERS = 4;
@@ -22,7 +23,6 @@ class FailoverWithMinReplicasTest {
     private final Set<String> replies = new ConcurrentSkipListSet<>();
 
     @Simulated
-    @Tag("system")
     void aPlannedFailoverRefusesNoWrite() {
         try (DurableCluster cluster = new DurableCluster(3000, "--min-replicas-to-write", "1", "--appendonly", "no")) {
             List<JvmNode> shard = List.of(cluster.newReplica("R1", cluster.p1), cluster.p1);

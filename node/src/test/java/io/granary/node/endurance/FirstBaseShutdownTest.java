@@ -12,8 +12,10 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** A node gets SIGTERM while its append-only file does not have all data yet. */
+@Tag("system")
 class FirstBaseShutdownTest {
 
     private DurableCluster cluster;

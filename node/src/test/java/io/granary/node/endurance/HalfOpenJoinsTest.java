@@ -10,11 +10,13 @@ import io.granary.slots.kit.Connection;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The owner of the standalone server loses its power, and is back before the other nodes regard it as failed. No end of their connections
  * to it arrives.
  */
+@Tag("system")
 class HalfOpenJoinsTest {
 
     private static final int SETTLE_MS = 1000;

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
 /** With the promise, a shard goes on while one of its disks hangs. That node can save neither its data nor its nodes file. */
+@Tag("system")
 class HangingDiskTest {
 
     private static final int NODE_TIMEOUT_MS = 3000;
@@ -37,7 +38,6 @@ class HangingDiskTest {
     }
 
     @Simulated
-    @Tag("system")
     void aPrimaryHandsOverAfterANodeTimeout() throws IOException {
         start("always");
         primary.disk().hang(false);
@@ -46,7 +46,6 @@ class HangingDiskTest {
     }
 
     @Simulated
-    @Tag("system")
     void aPrimaryThatSyncsEachSecondHandsOver() throws IOException {
         start("everysec");
         primary.disk().hang(false);
@@ -56,7 +55,6 @@ class HangingDiskTest {
 
     /** The replica and the witness are a majority without the vote that the primary cannot store. */
     @Simulated
-    @Tag("system")
     void theOnlyPrimaryHandsOverIfTheVotersAreNamed() throws IOException {
         cluster = Shape.WITNESS.start(NODE_TIMEOUT_MS);
         primary = cluster.p1;
@@ -88,7 +86,6 @@ class HangingDiskTest {
     }
 
     @Simulated
-    @Tag("system")
     void aPrimaryGoesOnWithoutAReplicaWhoseDiskHangs() throws IOException {
         start("always");
         replica.disk().hang(true);
@@ -117,7 +114,6 @@ class HangingDiskTest {
     }
 
     /** The disks take turns, so the other node looks healthy each time. */
-    @Tag("system")
     @Simulated
     void aPrimaryHandsBackOnlyAfterTwiceTheStallOfItsPredecessor() throws IOException {
         start("everysec");
@@ -134,7 +130,6 @@ class HangingDiskTest {
         assertThat(primary.view().isMine(DurableCluster.SLOT)).isTrue();
     }
 
-    @Tag("system")
     @Simulated
     void thePauseBetweenFailedAttemptsDoubles() throws IOException {
         start("always");

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
 /** The histories of a move key by key that one outage of {@link ProtocolSweepTest} does not reach. The slot moves from P1 to P2. */
+@Tag("system")
 class InterruptedKeyMoveTest {
 
     private static final String KEY = "{b}key";
@@ -62,7 +63,6 @@ class InterruptedKeyMoveTest {
 
     /** After a DEL at the source, clients would be redirected to the copy. */
     @Simulated
-    @Tag("system")
     void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMoved() throws IOException {
         start();
         assertThat(p1.accepts("SET", KEY, "first") && move.opens() && p1.accepts("SET", KEY, "value")).isTrue();
@@ -98,7 +98,6 @@ class InterruptedKeyMoveTest {
 
     /** Otherwise the tool would go on at the successor, where the slot is closed, and the target's claim would delete new keys there. */
     @Simulated
-    @Tag("system")
     void aReplacedSourceDoesNotConfirmThatTheSlotIsOpen() throws IOException {
         start();
         cluster.isolate(p1);
@@ -129,7 +128,6 @@ class InterruptedKeyMoveTest {
 
     /** Its replica may take over without the slot, which the source has then given up. */
     @Simulated
-    @Tag("system")
     void aTargetThatWaitsForItsReplicaClaimsNothing() throws IOException {
         start();
         JvmNode r2 = cluster.newReplica("R2", p2);
@@ -146,7 +144,6 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
-    @Tag("system")
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
         JvmNode r2 = cluster.newReplica("R2", p2);
@@ -166,7 +163,6 @@ class InterruptedKeyMoveTest {
 
     /** redis-cli --cluster fix gives the slot away before its keys. A source that followed the new owner would lose them. */
     @Simulated
-    @Tag("system")
     void aSourceKeepsTheKeysOfItsLastSlotIfTheTargetClaimsTooEarly() throws IOException {
         start();
         JvmNode source = cluster.newMember("N");
@@ -196,7 +192,6 @@ class InterruptedKeyMoveTest {
 
     /** A repair would take the old keys to the target. */
     @Simulated
-    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorHasLeftTheShard() throws IOException {
         JvmNode source = interruptMoveOfLastSlot(true);
         finishAtSuccessor();
@@ -205,7 +200,6 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
-    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItHearsItsSuccessorOnlyAfterASecondStart() throws IOException {
         JvmNode source = interruptMoveOfLastSlot(true);
         DurableCluster.fail(List.of(finishAtSuccessor()), false);
@@ -220,7 +214,6 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
-    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorWasRemoved() throws IOException {
         JvmNode source = interruptMoveOfLastSlot(true);
         JvmNode successor = finishAtSuccessor();
@@ -231,13 +224,11 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
-    @Tag("system")
     void aSourceThatWasOnlyAbsentKeepsItsKeysIfTheTargetClaimsTooEarly() throws IOException {
         assertThatAnEarlyClaimLeavesTheKeysOf(interruptMoveOfLastSlot(false));
     }
 
     @Simulated
-    @Tag("system")
     void aSourceKeepsItsKeysIfItsReplicaHasLeftWithoutAnElection() throws IOException {
         JvmNode source = interruptMoveOfLastSlot(false);
         assertThat(cluster.follows(cluster.nodes().getLast(), cluster.p3)).isTrue();

@@ -56,6 +56,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() {
         replica.disk().syncMs(SYNC_MS);
         assertThat(client.cli("SET", "{b}", "last")).isEqualTo("OK");
@@ -67,6 +68,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplyWaitsForTheDiskOfTheReplicaAndNoLonger() {
         replica.disk().syncMs(SYNC_MS);
         Thread others = Thread.startVirtualThread(this::writeWithoutWaiting);
@@ -92,6 +94,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaWithAFullDiskConfirmsNoWrite() {
         replica.disk().full(true);
         assertThat(client.cli("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
@@ -102,6 +105,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aNewReplicaCountsWhenItsFileHasAllData() {
         JvmNode added = node(16000, 1);
         otherDisks.get(added.port()).syncMs(SYNC_MS);
@@ -133,6 +137,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPlannedFailoverConfirmsNoWriteBeforeTheSuccessorHasItOnDisk() {
         replica.disk().syncMs(SYNC_MS);
         Thread.startVirtualThread(() -> {

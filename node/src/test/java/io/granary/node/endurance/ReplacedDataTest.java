@@ -10,19 +10,18 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** The data that a full sync replaces. A snapshot must not keep them in memory, because a cache would evict its new keys to make room. */
+@Tag("system")
 class ReplacedDataTest {
 
     private static final int KEYS = 60;
     private static final int MS_TO_FREE = 1000;
 
     @Simulated
-    @Tag("system")
     void aFullSyncEndsARewrite() {
         syncDuring("BGREWRITEAOF", "AOF rewrite finished");
     }
 
     @Simulated
-    @Tag("system")
     void aFullSyncEndsASave() {
         syncDuring("BGSAVE", "Background saving terminated with success");
     }

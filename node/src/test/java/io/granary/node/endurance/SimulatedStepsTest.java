@@ -20,6 +20,7 @@ class SimulatedStepsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aNodeKeepsItsPromises(@TempDir Path folder) {
         Plays.simulateNode(folder);
     }

@@ -16,8 +16,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** A node that starts without its append-only file first writes a new one. Its role may change meanwhile. */
+@Tag("system")
 class StartWithoutFilesTest {
 
     /** Runs before a node opens an incremental file, which comes before the moment that its base file shows. */

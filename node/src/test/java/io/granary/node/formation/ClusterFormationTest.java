@@ -98,6 +98,7 @@ class ClusterFormationTest {
     }
 
     @Test
+    @Tag("system")
     void theClusterIsFormedWhenTheLastSeedHasCome() throws Exception {
         String[] secret = {"--requirepass", "secret", "--masterauth", "secret"};
         for (int i : new int[] {0, 4, 2, 5, 1}) {
@@ -116,6 +117,7 @@ class ClusterFormationTest {
     }
 
     @Simulated
+    @Tag("system")
     void noReplicaFollowsAPrimaryInItsOwnZone() throws Exception {
         String[] zones = {"a", "b", "c", "a", "b", "c"};
         for (int i = 0; i < NODES; i++) {
@@ -144,6 +146,7 @@ class ClusterFormationTest {
     }
 
     @Simulated
+    @Tag("system")
     void nodesThatHaveAllMovedFindEachOther() throws Exception {
         for (int i = 0; i < NODES; i++) {
             start(i);

@@ -216,6 +216,7 @@ class FormationPlanTest {
     /** As before, but nodes may also lose their volumes. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void whateverIsLostNothingIsStolenAndThereAreNeverTwoClusters() {
         for (long seed : Seeds.of(30, 1000)) {
             assertThat(trial(seed, 4).clusters().size()).as("seed %d", seed).isLessThanOrEqualTo(1);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BytePipeTest {
@@ -96,6 +97,7 @@ class BytePipeTest {
     }
 
     @Test
+    @Tag("system")
     void aReaderThatHasGoneLetsTheWriterGoOn() {
         List<ByteBuf> all = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

@@ -13,6 +13,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -104,6 +105,7 @@ class PeerProtectionTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
+    @Tag("system")
     void whoIsRefusedReadsWhyOnTheBusToo() throws IOException {
         try (TestNode node = open("--cluster-enabled", "yes"); Socket socket = connect(STRANGER, node.port() + BUS_PORT_DISTANCE)) {
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))

@@ -11,9 +11,11 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node that ends inside a process that lives on, as in the tests of applications. */
+@Tag("system")
 class StoppedNodeTest {
 
     private static final int ROUNDS = 10;

@@ -42,6 +42,7 @@ class TakenAddressTest {
     }
 
     @Simulated
+    @Tag("system")
     void noSearchSlotOrSharedStateReachesAnotherCluster() {
         try (EmbeddedCluster ours = EmbeddedCluster.start(2, "--cluster-shared", "users");
                 EmbeddedCluster theirs = EmbeddedCluster.start(1)) {

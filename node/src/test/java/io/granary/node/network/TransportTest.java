@@ -33,12 +33,14 @@ class TransportTest {
     private static final int LARGE_BYTES_MAX = 600_000;
 
     @Test
+    @Tag("system")
     void nio() {
         clientsGetTheirOwnBytesBack("nio");
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
+    @Tag("system")
     void epoll() {
         clientsGetTheirOwnBytesBack("epoll");
     }

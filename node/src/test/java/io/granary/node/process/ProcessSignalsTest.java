@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -94,6 +95,7 @@ class ProcessSignalsTest {
 
     /** A shell script starts background processes in this way, with SIGINT ignored. */
     @Test
+    @Tag("system")
     void anInterruptThatWasIgnoredAtTheStartEndsIt() throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
         words.addAll(command("willing"));
@@ -110,6 +112,7 @@ class ProcessSignalsTest {
     }
 
     @Test
+    @Tag("system")
     void aSecondInterruptEndsItAtOnce() throws IOException, InterruptedException {
         Process process = start("stubborn");
         try (BufferedReader output = process.inputReader()) {

@@ -11,6 +11,7 @@ import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The Prometheus metrics of a node equal the figures of INFO. */
@@ -180,6 +181,7 @@ class MetricsTest {
     }
 
     @Test
+    @Tag("system")
     void aClusterAndItsReplicasAreTold() throws Exception {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1);
                 Connection primary = connect(cluster.node(0)); Connection replica = connect(cluster.node(3))) {

@@ -7,6 +7,7 @@ import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The classes S, T, I and V of {@code notify-keyspace-events} publish which fields of a hash have changed. */
@@ -55,6 +56,7 @@ class FieldNotificationsTest {
 
     /** The heap is smaller than the longest field. */
     @Test
+    @Tag("system")
     void expiredFieldsOfManyMegabytesAreNotPublished() {
         try (TestNode node = TestNode.startExpiring("--notify-keyspace-events", "AS");
                 Connection subscriber = Connection.raw(node); Connection client = Connection.raw(node)) {

@@ -11,6 +11,7 @@ import io.granary.node.kit.Writer;
 import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -22,6 +23,7 @@ class FailoverUnderLoadTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void nothingThatWasAcknowledgedIsLost(Kind kind) {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             other.follow(one.port());

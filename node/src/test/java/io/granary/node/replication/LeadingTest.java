@@ -79,6 +79,7 @@ class LeadingTest {
     @ParameterizedTest
     @EitherServer({"REDIS, no, yes", "REDIS, yes, no", "GRANARY, yes, yes"})
     @Tag("seeded")
+    @Tag("system")
     void aReplicaThatAttachesUnderLoadAndLosesItsLinkHasTheSameData(Kind kind, String clustered, String diskless)
             throws InterruptedException, ExecutionException {
         long seed = Long.getLong("granary.seed", 1);

@@ -63,6 +63,7 @@ class LinearizableReadsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplacedPrimaryShowsNoOldValue() {
         assertThat(ask(primary, "SET", KEY, "old")).isEqualTo("OK");
         // otherwise the node would refuse reads only because it finds the cluster down
@@ -77,6 +78,7 @@ class LinearizableReadsTest {
     }
 
     @Simulated
+    @Tag("system")
     void theStandalonePortShowsNoWriteThatTheReplicaLacks() {
         int port = StandalonePorts.open(primary.embedded());
         try (Jedis client = new Jedis("127.0.0.1", port, REPLY_MS_MAX);
@@ -123,6 +125,7 @@ class LinearizableReadsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aRedirectDoesNotShowADeletionThatTheReplicaLacks() {
         String key = "b";
         String slot = ask(primary, "CLUSTER", "KEYSLOT", key);

@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A replica that applies its stream on several event loops looks like one that applies it in order. */
@@ -110,6 +111,7 @@ class ParallelStreamTest {
     }
 
     @Test
+    @Tag("system")
     void readersSeeTheOrderOfTheStreamWithRealThreads() {
         try (Shard shard = new Shard("200")) {
             readWhileWriting(shard);
@@ -118,6 +120,7 @@ class ParallelStreamTest {
     }
 
     @Simulated
+    @Tag("system")
     void theDirectiveKeepsTheStreamOnOneEventLoop() {
         try (Shard shard = new Shard("0")) {
             readWhileWriting(shard);
@@ -126,6 +129,7 @@ class ParallelStreamTest {
     }
 
     @Simulated
+    @Tag("system")
     void aSnapshotHasTheDataOfItsOffset() {
         for (String parallelBytes : List.of("200", "0")) {
             try (Shard shard = new Shard(parallelBytes)) {

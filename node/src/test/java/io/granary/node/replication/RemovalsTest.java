@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Only the primary expires and evicts data. Each removal reaches its replica and its append-only file. */
@@ -55,6 +56,7 @@ class RemovalsTest {
     }
 
     @Simulated
+    @Tag("system")
     void keysAndElementsThatExpireWhenACommandFindsThem() throws InterruptedException {
         createExpiredData();
 

@@ -56,6 +56,7 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aSnapshotThatComesAsAFileIsLoadedAsWell(Kind kind) {
         try (Peer primary = Peer.start(kind, "--repl-diskless-sync", "no"); Peer replica = Peer.start(Kind.GRANARY)) {
             fill(primary, "key", 5000);
@@ -90,6 +91,7 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aReplicaGoesOnWhereItWasWhenTheLinkIsCut(Kind kind) {
         try (Peer primary = Peer.start(kind);
                 TcpProxy cable = new TcpProxy(primary.port());
@@ -116,6 +118,7 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void theOldDataAreServedUntilTheNewAreComplete(Kind kind) {
         try (Peer primary = Peer.start(kind);
                 TcpProxy cable = new TcpProxy(primary.port());
@@ -135,6 +138,7 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aReplicaThatIsTooFarBehindGetsEverythingAnew(Kind kind) {
         try (Peer primary = Peer.start(kind, "--repl-backlog-size", "16384");
                 TcpProxy cable = new TcpProxy(primary.port());
@@ -180,6 +184,7 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aChainHasOneHistory(Kind kind) {
         try (Peer first = Peer.start(kind); Peer second = Peer.start(Kind.GRANARY);
                 Peer third = Peer.start(kind); Peer fourth = Peer.start(Kind.GRANARY)) {

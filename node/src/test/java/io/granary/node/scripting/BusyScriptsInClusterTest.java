@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In a cluster, an endless script blocks only its slot, whichever event loop another client is on. */
@@ -72,6 +73,7 @@ class BusyScriptsInClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aPauseThatWaitsForAScriptIsRefusedOnceThatIsBusy() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--io-threads", "3", "--busy-reply-threshold", "1000");
                 Connection caller = Connection.raw(cluster.node(0).port()); Connection other = Connection.raw(cluster.node(0).port())) {

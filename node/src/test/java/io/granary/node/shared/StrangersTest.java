@@ -77,6 +77,7 @@ class StrangersTest {
     }
 
     @Test
+    @Tag("system")
     void aNodeWithAWrongPasswordNeitherGetsNorGivesUsers() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, withPassword(PASSWORD));
                 EmbeddedCluster others = EmbeddedCluster.unformed(1, withPassword("guess"))) {
@@ -132,6 +133,7 @@ class StrangersTest {
     }
 
     @Test
+    @Tag("system")
     void clientsOfANewNodeWaitUntilItHasTheUsersOfTheCluster() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, withPassword(PASSWORD));
                 EmbeddedCluster others = EmbeddedCluster.unformed(1, SHARED)) {

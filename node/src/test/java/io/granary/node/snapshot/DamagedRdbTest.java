@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -45,6 +46,7 @@ class DamagedRdbTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("system")
     void aFileThatIsCutOrHasAFlippedBitIsRefusedAsAWhole(Kind writer) throws IOException {
         byte[] rdb = saved(writer);
         try (Data whole = new Data(false); Data data = new Data(false)) {

@@ -88,6 +88,7 @@ class LongStringsTest {
     }
 
     @Test
+    @Tag("system")
     void aStringIsCompressedIfTheResultIsShort() throws IOException {
         data.put(0, KEY, "0123456789".repeat(MB) + noise(MB), Data.NO_EXPIRY);
         assertThat(snapshot(_ -> { })).isLessThan(2 * MB);

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** DUMP and RESTORE keep a value that is written and read in several parts. */
+@Tag("system")
 class RestoredValuesTest {
 
     @ParameterizedTest

@@ -61,6 +61,7 @@ class ShadowLoadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void severalThreadsLoadAllKeysOrNone(boolean clustered) throws IOException {
         try (Data source = new Data(clustered); Data data = new Data(clustered, "--io-threads", "4", "--parallel-apply-bytes", "200")) {
             fill(source, 1, 5000);
@@ -88,6 +89,7 @@ class ShadowLoadTest {
 
     /** Tests an RDB that is cut at every position, and an RDB with each single bit flipped. */
     @Test
+    @Tag("system")
     void aBrokenOneLeavesTheOldDataAndNothingElse() throws IOException {
         try (Data source = new Data(false); Data data = new Data(false)) {
             fill(source, 1, 12);

@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** What clients of the standalone server inside a cluster see when the network between its nodes is cut. */
+@Tag("system")
 class StandaloneCutsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

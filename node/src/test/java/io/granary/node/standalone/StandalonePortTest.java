@@ -174,6 +174,7 @@ class StandalonePortTest {
     }
 
     @Test
+    @Tag("system")
     void shortConnectionsLeaveNoPortOfTheForwardingNodeInTimeWait() throws IOException {
         Set<String> before = closedConnectionsToOwner();
         for (int i = 0; i < 30; i++) {

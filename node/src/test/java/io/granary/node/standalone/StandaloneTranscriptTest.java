@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The standalone server answers like redis-server, through a node of the cluster that does not own its slot. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class StandaloneTranscriptTest {
 
     private EmbeddedCluster cluster;

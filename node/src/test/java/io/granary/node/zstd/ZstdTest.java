@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ZstdTest {
@@ -79,6 +80,7 @@ class ZstdTest {
     }
 
     @Test
+    @Tag("system")
     void aDictionaryKeepsNoSecretOfASingleValue() {
         List<byte[]> sample = new ArrayList<>(documents.sample(0, 300));
         sample.addAll(Collections.nCopies(100, sample.getFirst()));

@@ -16,11 +16,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The checker of histories at real nodes. Clients read at a primary that has lost its replica, and again after the replica has replaced
  * it. The primary has a long node timeout, so it never notices that it is cut off.
  */
+@Tag("system")
 class ReplacedPrimaryTest {
 
     /** Both keys belong to the first shard. */

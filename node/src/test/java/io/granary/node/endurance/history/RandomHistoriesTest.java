@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The checker agrees with the definition of linearizability, which tries all orders of the operations. */
 @Tag("seeded")
+@Tag("system")
 class RandomHistoriesTest {
 
     private static final long SEED = Long.getLong("granary.seed", 1);
@@ -25,7 +26,6 @@ class RandomHistoriesTest {
     private static final int OVERLAP = 3;
 
     @Test
-    @Tag("system")
     void theCheckerAgreesWithASearchOfAllOrders() {
         System.out.println("seed " + SEED);
         RandomGenerator random = new SplittableRandom(SEED);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.JedisClients;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.search.FTCreateParams;
@@ -14,6 +15,7 @@ import redis.clients.jedis.search.schemafields.TagField;
 import redis.clients.jedis.search.schemafields.TextField;
 
 /** A driver for clusters takes the name of an index for a key, and finds the same at each node. */
+@Tag("system")
 class JedisSearchTest {
 
     @Test

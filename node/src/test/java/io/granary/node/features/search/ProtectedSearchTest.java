@@ -20,6 +20,7 @@ class ProtectedSearchTest {
     private static final int KEYS = 20;
 
     @Test
+    @Tag("system")
     void aUserFindsOnlyWhatItMayRead() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-shared", "users functions settings");
                 Connection admin = Connection.to(cluster.node(0).port());
@@ -146,6 +147,7 @@ class ProtectedSearchTest {
     }
 
     @Simulated
+    @Tag("system")
     void aDeadShardWithoutAReplicaIsAClearError() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-require-full-coverage", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {

@@ -10,6 +10,7 @@ import io.granary.slots.kit.Connection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
 /** The Sentinel and an election choose the replica by {@code replica-priority}. */
 class ReplicaPriorityTest {
@@ -62,6 +63,7 @@ class ReplicaPriorityTest {
     }
 
     @Simulated
+    @Tag("system")
     void zeroIsElectedOnlyIfTheShardHasNoOtherReplica() {
         try (EmbeddedCluster cluster = cluster(3, 2)) {
             EmbeddedNode best = prioritize(cluster, 0, 200);

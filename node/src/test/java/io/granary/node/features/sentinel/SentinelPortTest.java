@@ -309,6 +309,7 @@ class SentinelPortTest {
     }
 
     @Simulated
+    @Tag("system")
     void nodesLearnTheirPortsWithEitherOfTwoCommands() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(4)) {
             Map<EmbeddedNode, Integer> standalone = new HashMap<>();

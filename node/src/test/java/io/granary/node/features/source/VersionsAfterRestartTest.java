@@ -9,11 +9,13 @@ import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The versions of changes after a restart with a clock that was set back. */
+@Tag("system")
 final class VersionsAfterRestartTest {
 
     private static final long DAY_MS = 24 * 3600 * 1000L;

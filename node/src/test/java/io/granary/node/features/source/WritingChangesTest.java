@@ -12,6 +12,7 @@ import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -179,6 +180,7 @@ final class WritingChangesTest {
     }
 
     @Test
+    @Tag("system")
     void aChangeThatFailsDoesNotHoldUpOthers() {
         ask("SET", "late:broken", "x");
         await().until(() -> service.count("PUT broken") > 0);

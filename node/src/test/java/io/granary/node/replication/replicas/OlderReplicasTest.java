@@ -47,6 +47,7 @@ class OlderReplicasTest {
 
     /** The payload of a small sorted set and that of a large one do not show at the same place whether a member expires. */
     @Test
+    @Tag("system")
     void restoredMembersWithAnExpiryAreRefusedWhileItIsConnected() {
         try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect()) {
             client.ask("ZADDEX", "small", "EX", "1000", "MEMBERS", "1", "1", "one");

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** For which replicas a primary slows its writers down. */
@@ -95,6 +96,7 @@ class WriteThrottleTest {
     }
 
     @Simulated
+    @Tag("system")
     void anAdvancingReplicaIsNotOutrun() {
         try (Shard shard = new Shard(6 * MB, false)) {
             shard.write(6);
