@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files in which release 0.3.0 has stored the result of a GEORADIUS in the slot of its source. */
+@Tag("system")
 final class MisplacedKeysTest {
 
     private static final Access ACCESS = Access.within(30_000);
@@ -64,7 +65,6 @@ final class MisplacedKeysTest {
     }
 
     @Test
-    @Tag("system")
     void aNameIsFoundAgainAmongManySortedSets() throws IOException {
         StringBuilder keys = new StringBuilder("x:misplaced");
         for (int i = 0; i < 2000; i++) {
@@ -79,7 +79,6 @@ final class MisplacedKeysTest {
     }
 
     @Test
-    @Tag("system")
     void anAppendOnlyFileGivesWhatClientsCouldRead() throws IOException {
         String misplacing = "GEORADIUS {store}g 1 1 1 km STOREDIST store store ";
         appendOnlyFile(rdb("{06S}=real list:misplaced lock:misplaced hash:misplaced") + requests("SET b real", "ZADD b 1 misplaced"),
@@ -95,7 +94,6 @@ final class MisplacedKeysTest {
     }
 
     @Test
-    @Tag("system")
     void aFileOfAServerWithoutSlotsLosesNoKey() throws IOException {
         appendOnlyFile(rdb("{06S}gone=1 b=real c=real"), requests("MSET a 1 b 2 {06S} real", "DEL c {06S}gone",
                 "MULTI", "MSET x real y 4", "RENAME x {06S}x", "SET y real", "EXEC", "RPUSH a real"));

@@ -7,12 +7,14 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When {@code granary up} calls a cluster ok, and what it says if the cluster is not ok in time. */
 class FormationTest {
 
     @Test
+    @Tag("system")
     void slotsOfAFurtherMemberHaveAnOwner() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             Formation formation = new Formation(List.of(Address.local(cluster.node(0).port())), 0, Access.within(60_000));

@@ -54,6 +54,7 @@ class LocalClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aClusterIsFormedOnceAndSurvivesStoppingItsNodes() throws IOException {
         up();
         List<String> ids = ids();

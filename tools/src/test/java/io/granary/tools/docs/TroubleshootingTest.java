@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ class TroubleshootingTest {
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
     @Test
+    @Tag("system")
     void eachErrorOfAClientHasAnEntry() throws IOException {
         Set<String> errors = new TreeSet<>();
         for (String module : MODULES_THAT_REPLY) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,6 +65,7 @@ class CallWordsTest {
     }
 
     @Test
+    @Tag("system")
     void aMissingPasswordDoesNotTakeTheNextOption() {
         assertThat(Run.expecting(2, "fix", "127.0.0.1:1", "-a", "--dry-run").err()).contains("missing: the PASSWORD");
     }

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -84,6 +85,7 @@ class CheckFilesTest {
     }
 
     @Test
+    @Tag("system")
     void aMissingLastFileIsForgottenOnRequest() throws IOException {
         AofManifest manifest = AofManifest.read(Files.readAllBytes(folder.resolve("a.manifest")));
         Files.write(folder.resolve("a.manifest"), manifest.withIncrement("a").toBytes());
@@ -103,6 +105,7 @@ class CheckFilesTest {
 
     /** The first file is of a server with the search module that has no index, the second has two, and a key in database 20. */
     @Test
+    @Tag("system")
     void dataThatANodeLeavesOutAreNamed() throws IOException {
         String indexes = "f7817edfe29dd7b1d017" + "0202" + "02";
         Files.write(base, HexFormat.of().parseHex("524544495330303132" + indexes + "0000" + "ff0000000000000000"));

@@ -60,6 +60,7 @@ class CreateVerbTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void whatWasInterruptedGoesOn() throws IOException {
         tell(1, "CLUSTER", "ADDSLOTSRANGE", 5461, 10921);
         tell(1, "CLUSTER", "MEET", "127.0.0.1", cluster.node(0).port());

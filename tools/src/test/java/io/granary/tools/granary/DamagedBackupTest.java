@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of which some files are damaged, empty or missing. */
+@Tag("system")
 class DamagedBackupTest {
 
     private static final int KEYS = 200;
@@ -64,7 +65,6 @@ class DamagedBackupTest {
     }
 
     @Test
-    @Tag("system")
     void anInterruptedRestorationWithAnEmptyNoteIsNamed() throws IOException {
         Run.expecting(0, "restore", any, folder.toString());
         Files.createFile(folder.resolve("restoring.json"));
@@ -74,7 +74,6 @@ class DamagedBackupTest {
     }
 
     @Test
-    @Tag("system")
     void theSoundFilesCanBeRestoredWithoutADamagedOne() throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder)) {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ class DatabasesOfClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aSlotMovesKeyByKeyWithTheKeysOfAllDatabases() throws IOException {
         String any = cluster.node(0).address();
         Run.expecting(0, "reshard", any, "--to", cluster.node(1).address(), "--ranges", "0", "--classic", "--yes");
@@ -82,6 +84,7 @@ class DatabasesOfClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aBackupHasTheKeysOfAllDatabases(@TempDir Path folder) throws IOException {
         String any = cluster.node(0).address();
         Run.expecting(0, "backup", any, folder.toString());

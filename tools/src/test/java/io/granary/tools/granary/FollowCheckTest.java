@@ -107,6 +107,7 @@ class FollowCheckTest {
 
     /** The check looks only at some keys. */
     @Test
+    @Tag("system")
     void aCopyThatFindsAnotherTypeNamesTheOptionThatLeavesItOut() throws IOException {
         try (FakeServer server = FakeServer.withModule(); Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
             node.call("CLUSTER", "FOLLOW", "START", server.address().host(), server.address().port());
@@ -166,6 +167,7 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void aDryRunSaysWhatItHasCheckedAndWhetherTheDataFit() throws IOException {
         try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);

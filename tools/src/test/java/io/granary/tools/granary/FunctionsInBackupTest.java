@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.embedded.EmbeddedCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup holds the libraries of functions. */
+@Tag("system")
 class FunctionsInBackupTest extends EmbeddedStories {
 
     private static final String LIBRARY = "#!lua name=l\nredis.register_function('answer', function() return 'old' end)";

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code check} tells besides problems: the age of the last backup, and the hot keys. */
+@Tag("system")
 class LastBackupTest extends EmbeddedStories {
 
     @BeforeEach
@@ -52,7 +53,6 @@ class LastBackupTest extends EmbeddedStories {
     }
 
     @Test
-    @Tag("system")
     void theBusiestKeyOfTheWholeClusterIsFound() throws IOException {
         CompletableFuture<JsonNode> found = CompletableFuture.supplyAsync(() -> {
             try {

@@ -7,6 +7,7 @@ import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -49,6 +50,7 @@ class ProgressLineTest {
     }
 
     @Test
+    @Tag("system")
     void aProgramReadsTheProgressOnTheErrorStream() {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
 /** The line "Promise" and the exit code of {@code status} say no more than is true. */
+@Tag("system")
 class PromiseLineTest extends EmbeddedStories {
 
     private String any;
@@ -40,7 +41,6 @@ class PromiseLineTest extends EmbeddedStories {
     }
 
     @Simulated
-    @Tag("system")
     void aReplicaWithWeakerPersistenceIsNamed() throws IOException {
         tell(0, "CONFIG", "SET", "appendonly", "yes", "appendfsync", "always");
         awaitLine("in memory only; the persistence of " + cluster.node(1).address() + " is weaker than that of the primary");

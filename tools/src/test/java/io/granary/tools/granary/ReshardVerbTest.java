@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ class ReshardVerbTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void whatIsLeftOpenIsPartOfThePlanThatIsAskedAbout(@TempDir Path folder) throws IOException, InterruptedException {
         Path log = folder.resolve("granary.log");
         Process reshard = CliProcess.start(log, "reshard", any, "--to", id(2), "--ranges", "5");

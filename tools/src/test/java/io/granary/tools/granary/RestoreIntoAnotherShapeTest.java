@@ -28,6 +28,7 @@ class RestoreIntoAnotherShapeTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void keysOfAStandaloneServerNeedItsPortAndIndexesFollowTheirDocuments() throws IOException {
         int port = NodePorts.next();
         cluster = EmbeddedCluster.start(1, "--standalone-port", Integer.toString(port));

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ class ServerWithoutClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aClusterGetsTheBackupOfTheServerWithItsDatabases() throws IOException {
         ask(port, "SET", "key", "value");
         try (Connection connection = Connection.to(port)) {
@@ -117,6 +119,7 @@ class ServerWithoutClusterTest {
     }
 
     @Test
+    @Tag("system")
     void theDashboardTellsThatThePrimaryIsGone() throws IOException, InterruptedException {
         try (RunningDashboard dashboard = new RunningDashboard(replica());
                 PageClient page = PageClient.at(dashboard.url())) {
@@ -133,6 +136,7 @@ class ServerWithoutClusterTest {
 
     /** The replica answers as a member of its cluster. */
     @Test
+    @Tag("system")
     void aStandalonePortHasTheReplicasOfItsOwner() throws IOException, InterruptedException {
         int standalone = NodePorts.next();
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(

@@ -176,6 +176,7 @@ class UsageTest {
     }
 
     @Test
+    @Tag("system")
     void helpKnowsEveryVerb() {
         Run all = Run.expecting(0, "help");
         GranaryCli.commandLine().getSubcommands().keySet().forEach(verb -> {
@@ -200,6 +201,7 @@ class UsageTest {
     }
 
     @Test
+    @Tag("system")
     void aCallReadsTheOptionsOfOtherVerbsOnlyIfItNeedsThem() {
         assertThat(GranaryCli.commandLine("status", "help").getSubcommands()).containsOnlyKeys("status");
         int all = GranaryCli.commandLine().getSubcommands().size();

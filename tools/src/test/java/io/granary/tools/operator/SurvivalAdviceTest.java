@@ -15,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** An operator follows the line "Survives" of {@code status}. Then the cluster does survive what the line says. */
+@Tag("system")
 class SurvivalAdviceTest extends WithOperator {
 
     private static final String ANY_MACHINE = "Survives: the loss of any one machine";
@@ -52,7 +53,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void oneShardGetsAThirdNodeAndVoters() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab")) {
             assertThat(follow(site)).satisfiesExactly(
@@ -61,7 +61,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void theNodesOfOneMachineGetReplicasElsewhere() throws IOException {
         try (Site site = site(Setting.DEFAULT, "aa aa aa")) {
             JsonNode facts = Run.expecting(0, "status", site.servers().getFirst().address(), "--json", "-a", Site.OLD_PASSWORD).json();
@@ -71,7 +70,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aShardOnOneMachineExchangesItsReplica() throws IOException {
         try (Site site = site(Setting.PROMISE, "aa bc cb")) {
             assertThat(follow(site)).singleElement().asString().contains("no replica elsewhere", "--zones");
@@ -79,7 +77,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aPrimaryMakesRoomForOneOfTheMachineWithTheMajority() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab ab bc")) {
             assertThat(follow(site)).hasSize(2).allMatch(line -> line.contains("machine a: it has 2 of the 3 primaries"));
@@ -87,7 +84,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aZoneWithTheMajorityHandsAPrimaryOver() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab cd ef")) {
             for (int i = 0; i < 6; i++) {
@@ -114,7 +110,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aQuorumNeedsMostReplicasElsewhere() throws IOException {
         try (Site site = site(Setting.PROMISE, "aab bcd cde")) {
             assertThat(follow(site)).singleElement().asString().contains("only 1 of 2 would remain");
@@ -122,7 +117,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aQuorumWithTwoReplicasNeedsOneOfThem() throws IOException {
         try (Site site = site(Setting.PROMISE, "baa cde dec")) {
             assertThat(follow(site)).singleElement().asString().contains("machine a", "without a second copy");
@@ -130,7 +124,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aShardOfThreeWithADeadNodeSurvivesNoFurtherLoss() throws IOException {
         try (Site site = site(Setting.PROMISE, "abc bca cab")) {
             site.kill(site.servers().getFirst(), false);
@@ -139,7 +132,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void theAdviceOnPowerCutsLetsTwoMachinesResume() throws IOException {
         try (Site site = site(Setting.PROMISE_ON_DISK, "abc bca cab")) {
             assertThat(statusWithFsync(site, "everysec")).containsPattern("Power cut: can lose writes.* an operator.*appendfsync always");
@@ -160,7 +152,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void aPrimaryThatNeverWritesAloneNeedsASecondReplica() throws IOException {
         try (Site site = site(Setting.NEVER_ALONE, "ab bc ca")) {
             assertThat(follow(site)).hasSize(3).allMatch(line -> line.contains("min-replicas-to-write"));
@@ -168,7 +159,6 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    @Tag("system")
     void eachShardNeedsThreeZonesForThePromiseOfTwo() throws IOException {
         try (Site site = site(Setting.ZONES, "ab bc")) {
             assertThat(follow(site).toString()).contains("the cluster has 2", "without a second zone");

@@ -75,6 +75,7 @@ class PlannerTest {
     }
 
     @Test
+    @Tag("system")
     void anyLayoutReachesAnyShapeSafelyDespiteFailovers() {
         for (long seed : Seeds.of(500, 20_000)) {
             Random random = new Random(new SplittableRandom(seed).nextLong());
