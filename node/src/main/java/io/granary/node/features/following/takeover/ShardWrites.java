@@ -231,16 +231,41 @@ final class ShardWrites implements AutoCloseable {
         missing(remembered).forEach(server -> warnOfRefusal(server, "it is not connected to " + primary.server()));
     }
 
-    /** Lets the servers accept writes again, if a take-over has made them refuse writes. The primary comes last, because it may be dead. */
-    void accept() throws IOException {
+    /** The servers that refuse writes now. The primary is asked last, because a take-over changes it first. */
+    List<UpstreamWrites> findRefusals() throws IOException {
+        List<UpstreamWrites> found = new ArrayList<>();
         for (UpstreamWrites replica : replicas()) {
+            try {
+                if (replica.refuses()) {
+                    found.add(replica);
+                }
+            } catch (IOException failure) {
+                warnOfRefusal(replica.server(), String.valueOf(failure.getMessage()));
+            }
+        }
+        if (primary.refuses()) {
+            found.add(primary);
+        }
+        return found;
+    }
+
+    /** Lets the servers accept writes again, if a take-over has made them refuse writes. */
+    void accept() throws IOException {
+        accept(servers);
+    }
+
+    /** As {@link #accept()}, for some of the servers. The primary comes last, because it may be dead. */
+    void accept(List<UpstreamWrites> chosen) throws IOException {
+        for (UpstreamWrites replica : replicas().stream().filter(chosen::contains).toList()) {
             try {
                 replica.accept();
             } catch (IOException failure) {
                 warnOfRefusal(replica.server(), String.valueOf(failure.getMessage()));
             }
         }
-        primary.accept();
+        if (chosen.contains(primary)) {
+            primary.accept();
+        }
     }
 
     private void warnOfRefusal(Server replica, String reason) {

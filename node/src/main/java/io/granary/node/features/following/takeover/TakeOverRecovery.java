@@ -152,11 +152,11 @@ final class TakeOverRecovery {
             for (List<Server> shard : upstreams) {
                 try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
                     // only the second check counts. The first fails without a long wait for replicas, which would keep operators out
-                    checkIfRefusing(plan, upstream);
+                    checkRefusals(plan, upstream);
                     upstream.connectToReplicas();
-                    checkIfRefusing(plan, upstream);
+                    List<UpstreamWrites> checked = checkRefusals(plan, upstream);
                     upstream.warnOfMissedReplicas(shard);
-                    upstream.accept();
+                    upstream.accept(checked);
                 }
             }
             clean = plan;
@@ -176,9 +176,12 @@ final class TakeOverRecovery {
         }
     }
 
-    private void checkIfRefusing(FollowPlan plan, ShardWrites upstream) throws IOException {
-        if (upstream.primary().refuses()) {
+    /** Returns the servers whose refusal may be undone. One that begins later may belong to the take-over of a newer runner. */
+    private List<UpstreamWrites> checkRefusals(FollowPlan plan, ShardWrites upstream) throws IOException {
+        List<UpstreamWrites> refusing = upstream.findRefusals();
+        if (refusing.contains(upstream.primary())) {
             check.run(plan);
         }
+        return refusing;
     }
 }
