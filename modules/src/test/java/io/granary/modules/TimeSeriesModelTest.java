@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random commands on a time series with a compaction rule give the results of a sorted map. */
 @Tag("seeded")
+@Tag("system")
 class TimeSeriesModelTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;

@@ -17,6 +17,7 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What time series take in memory, and what replicas get. The transcript has the replies of the commands. */
@@ -58,6 +59,7 @@ class TimeSeriesTest {
     }
 
     @Test
+    @Tag("system")
     void aSampleOfALongSeriesTakesFewBytes() {
         long[] tenths = {200};
         assertThat(bytesOfSample(_ -> 1)).isLessThan(0.33);
@@ -82,6 +84,7 @@ class TimeSeriesTest {
 
     /** A blocked client runs the same check after each write. */
     @Test
+    @Tag("system")
     void aReadThatLacksSamplesDoesNotDecodeThem() {
         int samples = 60_000;
         server.prepare("TS.CREATE long");

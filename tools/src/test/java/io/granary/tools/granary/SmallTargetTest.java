@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Slots should move into a node that has no free memory for their keys. */
+@Tag("system")
 class SmallTargetTest extends EmbeddedStories {
 
     private static final int KEYS = 60;
