@@ -359,7 +359,8 @@ final class Export implements Runnable {
             throws GivenUp, HandOverSteps.Refused, ExecutionException, IOException, InterruptedException {
         if (outflow.level().includes(FeatureLevel.V0_7_0)) {
             long bytes = IntStream.of(job.slots().toArray()).mapToLong(services.keyspace()::bytesOfSlot).sum();
-            outflow.append(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "BYTES", Long.toString(bytes)));
+            long saved = IntStream.of(job.slots().toArray()).mapToLong(services.keyspace()::savedBytesOfSlot).sum();
+            outflow.append(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "BYTES", Long.toString(bytes), Long.toString(bytes + saved)));
         }
         snapshot(open, outflow);
         reach(JobState.REPLICATING);

@@ -17,6 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -191,10 +192,19 @@ public final class Keyspace implements AutoCloseable {
 
     /** The memory usage of a slot in all databases. From any thread. */
     public long bytesOfSlot(int slot) {
+        return sumOfSlot(slot, SlotStore::bytes);
+    }
+
+    /** What compression saves in a slot in all databases. From any thread. */
+    public long savedBytesOfSlot(int slot) {
+        return sumOfSlot(slot, SlotStore::savedBytes);
+    }
+
+    private long sumOfSlot(int slot, ToLongFunction<SlotStore> bytes) {
         long sum = 0;
         for (int i = 0; i < databases.length; i = numbers.nextAt(slot, i)) {
             SlotStore store = storeIfPresent(i, slot);
-            sum += store == null ? 0 : store.bytes();
+            sum += store == null ? 0 : bytes.applyAsLong(store);
         }
         return sum;
     }

@@ -63,8 +63,8 @@ final class UpgradeCommand implements Callable<Integer> {
     private boolean sameVersion;
 
     @Option(names = "--to-version", paramLabel = "VERSION",
-            description = "the installed version, such as 0.6.0. Use it for every downgrade. A cluster with ACL roles, or with lz4 or zstd "
-                    + "in rdbcompression or repl-compression, requires this option")
+            description = "the installed version, such as 0.6.0. Use it for every downgrade. A cluster with ACL roles or time series, "
+                    + "or with lz4 or zstd in rdbcompression or repl-compression, requires this option")
     private @Nullable String version;
 
     @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")

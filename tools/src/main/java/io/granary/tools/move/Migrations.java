@@ -78,7 +78,7 @@ final class Migrations implements Way {
     }
 
     private static long keysAtOnce(NodeReport source, NodeReport target) {
-        long keyBytes = Math.max(1, MemoryLimit.dataBytes(source.info()) / Math.max(1, source.keys()));
+        long keyBytes = Math.max(1, MemoryLimit.plainDataBytes(source.info()) / Math.max(1, source.keys()));
         // rounded, so that two runs of the same plan split it alike
         return MemoryLimit.isCache(target) ? Math.clamp(Long.highestOneBit(target.maxMemory() / CACHE_DIVISOR / keyBytes), 1, KEYS_AT_ONCE)
                 : KEYS_AT_ONCE;

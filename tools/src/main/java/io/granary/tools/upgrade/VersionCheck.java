@@ -54,7 +54,7 @@ public final class VersionCheck {
             if (node.info().number("time_series_in_use") > 0) {
                 throw new ClusterUnhealthy(node.address() + " has time series, which 0.6.0 cannot read. " + advice
                         + "To downgrade, delete the keys that SCAN finds with TYPE TSDB-TYPE, and replace the files with BGSAVE and, "
-                        + "with appendonly yes, BGREWRITEAOF");
+                        + "with appendonly yes, BGREWRITEAOF. If SCAN finds none, restart the node");
             }
         }
     }

@@ -162,6 +162,21 @@ class CompressedCopiesTest extends TwoSites {
         requireCopy(eu, eu.replicasOf(target).getFirst());
     }
 
+    @Simulated
+    @Tag("system")
+    void aCacheWithoutCompressionEvictsNothingForASlotThatFitsOnlyCompressed() {
+        fill(new Shape(2, 0), new Shape(1, 0));
+        SimulatedServer source = eu.owner(SLOT);
+        SimulatedServer target = eu.servers().get(1);
+        eu.ask(target, "CONFIG", "SET", "compression", "no", "maxmemory-policy", "allkeys-lru");
+        assertThat(eu.ask(target, "SET", "{a}own", "value")).isEqualTo("OK");
+
+        eu.ask(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", eu.ask(target, "CLUSTER", "MYID"));
+
+        soon(() -> assertThat(eu.ask(source, "CLUSTER", "GETSLOTMIGRATIONS")).contains("failed", "maxmemory"));
+        assertThat(eu.ask(target, "GET", "{a}own")).isEqualTo("value");
+    }
+
     /** The full sync begins just after the dictionary has changed. */
     @Simulated
     @Tag("soak")
