@@ -35,6 +35,8 @@ final class SmallHeapNode implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElseThrow()));
         command.addAll(List.of(JVM_OPTIONS.split("\\s+", -1)));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName(), "--port", Integer.toString(port),
+                // scripts that exhaust the heap run for seconds, and other clients must not get BUSY meanwhile
+                "--busy-reply-threshold", "3600000",
                 "--bind", "127.0.0.1", "--dir", folder.toString(), "--save", "", "--io-threads", Integer.toString(EVENT_LOOPS)));
         command.addAll(List.of(directives));
         process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();

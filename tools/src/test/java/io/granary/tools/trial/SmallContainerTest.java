@@ -102,7 +102,10 @@ class SmallContainerTest {
         assertThat(node.ask("DBSIZE")).isEqualTo("0");
 
         node.ask("DEBUG", "POPULATE", node.info("memory").number("maxmemory") / 11_000, "key", 10_000);
+        // a cache may evict enough for this request
+        node.ask("CONFIG", "SET", "maxmemory-policy", "noeviction");
         assertThatThrownBy(() -> node.ask("SET", "text", new byte[50 * MB])).hasMessageStartingWith("OOM");
+        node.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
         try (Crowd crowd = new Crowd(node, CROWD)) {
             awaitUntil(() -> node.info("clients").number("connected_clients") > CROWD);
             node.pause();
