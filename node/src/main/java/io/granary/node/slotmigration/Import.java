@@ -254,11 +254,10 @@ final class Import implements StreamSource {
                 return arriving.take(
                         request, new LastUse(services.memory().policy(), services.keyspace().groups(), settings.decayMinutes(), nowMs));
             }
-            if (request.is(2, "BYTES") && request.count() == 5) {
-                // the size of the slots as they are stored, and uncompressed
-                int at = services.configuration().flag("compression").value() ? 3 : 4;
-                if (IntegerText.is(request.bytes(), request.offset(at), request.length(at))
-                        && memory.isFutile(IntegerText.parse(request.bytes(), request.offset(at), request.length(at)))) {
+            // BYTES has the size of the slots as they are stored, and uncompressed
+            int at = services.configuration().flag("compression").value() ? 3 : 4;
+            if (request.is(2, "BYTES") && request.count() == 5 && IntegerText.is(request.bytes(), request.offset(at), request.length(at))) {
+                if (memory.isFutile(IntegerText.parse(request.bytes(), request.offset(at), request.length(at)))) {
                     fail(NO_ROOM);
                     throw StreamException.superseded();
                 }

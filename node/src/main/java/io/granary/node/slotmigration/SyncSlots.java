@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *                                                               to the target: the data follows on this connection, and needs a
  *                                                               feature level; the reply is {@link #BEGUN}
  * EXPORT SOURCE id TARGET id NAME job SLOTSRANGE a b ...        to the source: begin this move
- * BYTES n, KEYS slot n, RECORDS slot unit records, SYNC n, END job
+ * BYTES stored uncompressed, KEYS slot n, RECORDS slot unit records, SYNC n, END job
  *                                                               in that stream, see {@link Import}
  * COMMIT SOURCE id SOURCEEPOCH s NAME job EPOCH e SLOTSRANGE a b ...
  *                                                               to the primary of the target's shard: the slots are granted
