@@ -1,6 +1,5 @@
 package io.granary.modules.search.index;
 
-import io.granary.modules.search.schema.Definition;
 import io.granary.slots.Slot;
 import io.granary.slots.command.LiteralIndex;
 import io.granary.slots.keyspace.KeyEventListener;
@@ -12,12 +11,11 @@ import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +44,11 @@ public final class NodeIndexes implements AutoCloseable {
     private final Notes notes = new Notes();
     private final AllKeys keys = new AllKeys();
     private final Indexes indexes = new Indexes(keys);
-    private Catalog catalog = Catalog.EMPTY;
-    private final Set<String> announced = ConcurrentHashMap.newKeySet();
+    private volatile Catalog defined = Catalog.EMPTY;
+    /** The definitions that the indexes have. */
+    private volatile Catalog catalog = Catalog.EMPTY;
+    /** The indexes that clients have created since {@link #takeNotes}. Guarded by {@link #notes}. */
+    private final Set<String> announced = new HashSet<>();
     /** What {@link Keyspace#content} was when the indexes were made. */
     private @Nullable Object content;
 
@@ -193,40 +194,48 @@ public final class NodeIndexes implements AutoCloseable {
         }
     }
 
-    // -- for the thread of the searches
+    // -- definitions
 
-    /** Sets which indexes there are. */
-    public void define(Catalog latest) {
-        boolean wasEmpty = catalog.indexes().isEmpty();
-        catalog = latest;
-        Map<String, Definition> definitions = latest.indexes();
+    /**
+     * Sets which indexes there are. Writers note the keys of a new index from now on, and {@link #takeNotes} makes it. From any thread, but
+     * from one at a time.
+     *
+     * @param created the indexes that a client has just created: see {@link Indexes#created}
+     */
+    public void define(Catalog latest, List<String> created) {
+        Catalog before = defined;
         LiteralIndex<MemorySegment> prefixes = new LiteralIndex<>();
-        definitions.values().stream().flatMap(definition -> definition.prefixes().stream()).distinct()
+        latest.indexes().values().stream().flatMap(definition -> definition.prefixes().stream()).distinct()
                 .map(prefix -> prefix.getBytes(StandardCharsets.ISO_8859_1))
                 .forEach(prefix -> prefixes.add(MemorySegment.ofArray(prefix), List.of(prefix)));
-        // writers first, because an index then reads the keys that are there already
-        notes.prefixes = prefixes;
-        if (wasEmpty && !definitions.isEmpty()) {
-            keyspace.events().add(notes);
-        } else if (!wasEmpty && definitions.isEmpty()) {
-            keyspace.events().remove(notes);
+        // A note must not be taken without its index, and the index must not read the keys before writers note their changes.
+        synchronized (notes) {
+            notes.prefixes = prefixes;
+            defined = latest;
+            announced.addAll(created);
+            if (before.indexes().isEmpty() && !latest.indexes().isEmpty()) {
+                keyspace.events().add(notes);
+            } else if (!before.indexes().isEmpty() && latest.indexes().isEmpty()) {
+                keyspace.events().remove(notes);
+            }
         }
-        indexes.definitionsHaveChanged();
     }
 
-    /** Announces an index that a client has just created, before {@link #define}: see {@link Indexes#created}. From any thread. */
-    public void announce(String name) {
-        announced.add(name);
+    /** Whether there are indexes, or dropped ones whose memory {@link #takeNotes} has not freed yet. From any thread. */
+    public boolean exist() {
+        return !defined.indexes().isEmpty() || !catalog.indexes().isEmpty();
     }
+
+    // -- for the thread of the searches
 
     /** Notes that clients use the indexes. */
     public void use(long nowMs) {
         indexes.all().forEach(index -> index.use(nowMs));
     }
 
-    /** Whether writers have changed keys of the indexes since {@link #takeNotes}. From any thread. */
+    /** Whether definitions or keys of the indexes have changed since {@link #takeNotes}. From any thread. */
     public boolean hasNotes() {
-        return !notes.isEmpty();
+        return defined != catalog || !notes.isEmpty();
     }
 
     /** Whether {@link #takeNotes} and the work that follows from it take only a moment. */
@@ -234,19 +243,32 @@ public final class NodeIndexes implements AutoCloseable {
         return notes.areFew(indexes.notes()) && keyspace.content(DATABASE) == content;
     }
 
-    /** Takes over the changes that writers have noted so far. {@link #catchUp} applies them. */
+    /** Takes over the latest definitions, and the changes that writers have noted so far. {@link #catchUp} applies them. */
     public void takeNotes(long nowMs) {
-        Taken taken = notes.take();
+        Taken taken;
+        List<String> created;
+        synchronized (notes) {
+            taken = notes.take();
+            created = List.copyOf(announced);
+            announced.clear();
+            if (catalog != defined) {
+                catalog = defined;
+                indexes.definitionsHaveChanged();
+            }
+        }
         Object present = keyspace.content(DATABASE);
         if (taken.incomplete || present != content) {
             content = present;
             indexes.emptied();
         }
+        // a dropped index of the same name has missed the writes in between
+        for (Index dropped : indexes.all().stream().filter(index -> created.contains(index.definition().name())).toList()) {
+            indexes.release(dropped);
+            dropped.close();
+        }
         indexes.refresh(nowMs);
-        for (String name : List.copyOf(announced)) {
-            if (catalog.indexes().containsKey(name) && announced.remove(name) && !taken.incomplete) {
-                indexes.created(name);
-            }
+        if (!taken.incomplete) {
+            created.forEach(indexes::created);
         }
         if (taken.keysWereEvicted) {
             indexes.expectEvictions();

@@ -39,7 +39,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -94,9 +93,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         throw new IllegalStateException("the node has not started");
     };
     private volatile boolean closed;
-    private volatile boolean hasIndexes;
-    /** The definitions that the indexes do not have yet; null if there are none. */
-    private final AtomicReference<@Nullable Catalog> defined = new AtomicReference<>();
     private volatile List<Definition> temporary = List.of();
     /** Only {@link #tick} uses this. */
     private int quietTicks;
@@ -136,32 +132,12 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
             }
         });
         Set<String> before = names;
-        if (before != null) {
-            parsed.keySet().stream().filter(name -> !before.contains(name)).forEach(indexes::announce);
-        }
+        List<String> created = before == null ? List.of() : parsed.keySet().stream().filter(name -> !before.contains(name)).toList();
         names = parsed.keySet();
         temporary = parsed.values().stream().filter(definition -> definition.idleSecondsMax() > 0).toList();
-        if (hasIndexes || !parsed.isEmpty()) {
-            hasIndexes = !parsed.isEmpty();
-            Map<String, Synonyms> synonyms = new HashMap<>();
-            latest.synonyms().forEach((name, pairs) -> synonyms.put(name, new Synonyms(pairs)));
-            defined.set(new Catalog(parsed, latest.aliases(), synonyms));
-            // Otherwise the next turn does this. A search may take long, and the caller also brings the node other news.
-            if (turn.tryLock()) {
-                try {
-                    applyDefinitions();
-                } finally {
-                    turn.unlock();
-                }
-            }
-        }
-    }
-
-    private void applyDefinitions() {
-        Catalog latest = defined.getAndSet(null);
-        if (latest != null) {
-            indexes.define(latest);
-        }
+        Map<String, Synonyms> synonyms = new HashMap<>();
+        latest.synonyms().forEach((name, pairs) -> synonyms.put(name, new Synonyms(pairs)));
+        indexes.define(new Catalog(parsed, latest.aliases(), synonyms), created);
     }
 
     /** The names of the indexes that do not fit into the memory. */
@@ -255,7 +231,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         long end = clock.nanos() + READING_NANOS;
         turn.lock();
         try {
-            applyDefinitions();
             indexes.takeNotes(clock.unixMs());
             while (indexes.areNew() && clock.nanos() - end < 0) {
                 indexes.catchUp();
@@ -288,7 +263,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     }
 
     private ByteBuf reply(Search search, long stepsEndNanos) {
-        applyDefinitions();
         return replies.write(reply -> servedSlots.answer(reply, search.asked, served -> run(search, served, stepsEndNanos, reply)));
     }
 
@@ -381,9 +355,8 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
 
     /** Takes a turn of upkeep soon, if there is an index. If no key has changed, it only looks for expired keys now and then. */
     void tick() {
-        boolean hasNews = defined.get() != null;
-        boolean urgent = hasNews || indexes.hasNotes() || ++quietTicks >= QUIET_TICKS_MAX;
-        if (urgent && (hasNews || hasIndexes) && !upkeepWaits && !condition.loading() && thread.getQueue().isEmpty()) {
+        boolean urgent = indexes.hasNotes() || ++quietTicks >= QUIET_TICKS_MAX;
+        if (urgent && indexes.exist() && !upkeepWaits && !condition.loading() && thread.getQueue().isEmpty()) {
             quietTicks = 0;
             upkeepWaits = true;
             try {
@@ -438,7 +411,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     private boolean upkeepStep() {
         long end = clock.nanos() + UPKEEP_NANOS;
         try {
-            applyDefinitions();
             indexes.takeNotes(clock.unixMs());
             if (condition.replica()) {
                 // only the primary knows the searches, so no time passes here

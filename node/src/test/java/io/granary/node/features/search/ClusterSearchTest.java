@@ -20,6 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -520,6 +524,42 @@ class ClusterSearchTest {
         same("FT.SEARCH pans * SORTBY n FORMAT EXPAND DIALECT 2".split(" ", -1));
         both("DEL", "pan:old");
         both("FT.DROPINDEX", "pans", "DD");
+    }
+
+    @Test
+    void anIndexWithoutInitialScanHasEachKeyThatIsWrittenAfterItsCreation() throws Exception {
+        String query = "@price:[0 0] | ".repeat(2000) + "old";
+        AtomicBoolean done = new AtomicBoolean();
+        try (ExecutorService threads = Executors.newSingleThreadExecutor(); Connection busy = Connection.to(cluster.node(1).port())) {
+            // a node learns of the new index while another search runs
+            Future<?> searches = threads.submit(() -> {
+                while (!done.get()) {
+                    assertThat(busy.ask("FT.SEARCH", "books", query, "LIMIT", "0", "0").isError()).isFalse();
+                }
+            });
+            try {
+                for (int round = 0; round < 3; round++) {
+                    both("FT.CREATE", "pans", "PREFIX", "1", "pan:", "SKIPINITIALSCAN", "SCHEMA", "n", "NUMERIC");
+                    for (int i = 0; i < 12; i++) {
+                        both("HSET", "pan:" + i, "n", "1");
+                    }
+                    both("FT.SEARCH", "pans", "*", "LIMIT", "0", "0");
+                    both("FT.DROPINDEX", "pans", "DD");
+                }
+            } finally {
+                done.set(true);
+            }
+            searches.get();
+        }
+    }
+
+    @Test
+    void anIndexThatIsCreatedAgainHasTheKeysThatWereWrittenWithoutIt() {
+        both("FT.SEARCH", "books", "*", "LIMIT", "0", "0");
+        both("FT.DROPINDEX", "books");
+        IntStream.range(KEYS, KEYS + 12).forEach(i -> both("HSET", "book:" + i, "price", "1"));
+        both(Stream.concat(Stream.of("FT.CREATE", "books"), Stream.of(SCHEMA)).toArray(String[]::new));
+        same("FT.SEARCH", "books", "*", "LIMIT", "0", "0");
     }
 
     @Test
