@@ -118,6 +118,17 @@ class FullCacheTest {
     }
 
     @Simulated
+    void aLargeValueWaitsForTheMemoryOfADeletedOne() throws IOException {
+        start();
+        client.ask("SET", "small", "1");
+        assertThat(client.ask("SETRANGE", "first", "20000000", "x").text()).isEqualTo("20000001");
+        client.send("DEL first\r\nSETRANGE second 20000000 x\r\n");
+        assertThat(client.frame().text()).isEqualTo("1");
+        assertThat(client.frame().text()).isEqualTo("20000001");
+        assertThat(info("evicted_keys")).isZero();
+    }
+
+    @Simulated
     void aLargeReplyEvictsOtherKeysThanItsOwn() throws IOException {
         fillAboveLargeValue();
         assertThat(client.ask("GET", "large").text()).hasSize(LARGE.length());

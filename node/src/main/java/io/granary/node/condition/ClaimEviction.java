@@ -42,7 +42,8 @@ public final class ClaimEviction implements Cache {
 
     @Override
     public long releasableBytes() {
-        return guard.evictableBytes() + defrag.wastedBytes() + returningBytes();
+        // the gaps include the pages of deleted values that the system has not taken back yet
+        return guard.evictableBytes() + budget.ledger().bytes(MemoryPart.GAPS) + returningBytes();
     }
 
     @Override
