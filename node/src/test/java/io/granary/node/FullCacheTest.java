@@ -165,6 +165,15 @@ class FullCacheTest {
     }
 
     @Simulated
+    void aScriptNeedsNoCopiesOfTheBuffersOfARead() throws IOException {
+        start("--maxmemory-policy", "volatile-ttl");
+        IntStream.range(0, 220).forEach(i -> client.ask("GEOADD", "places", "1", "1", i + VALUE));
+        refill();
+        String script = "return #redis.call('GEORADIUS_RO', KEYS[1], 1, 1, 1, 'km')";
+        assertThat(client.ask("EVAL", script, "1", "places").text()).isEqualTo("220");
+    }
+
+    @Simulated
     void whatCanNeverFitEvictsNothing() throws IOException {
         start();
         fill();

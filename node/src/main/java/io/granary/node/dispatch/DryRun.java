@@ -26,6 +26,7 @@ final class DryRun extends AllocationGate {
     private final ReplyBuffer replies = ReplyBuffer.counting();
     private final NodeCall call;
     private long bufferBytes;
+    private long replyBytes;
     private boolean tooLarge;
     /** Whether the body is that of a write, which has to end when it asks for the memory of its value. */
     private boolean creates;
@@ -101,9 +102,15 @@ final class DryRun extends AllocationGate {
             return tooLarge ? budget.limit().bytes() : 0;
         } finally {
             install(previous);
+            replyBytes = replies.size();
             replies.rewind(0);
             call.clearBuffers();
         }
+    }
+
+    /** The length of the reply in the latest measurement, as far as it has got. */
+    long replyBytes() {
+        return replyBytes;
     }
 
     @Override

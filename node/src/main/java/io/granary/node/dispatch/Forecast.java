@@ -34,6 +34,9 @@ final class Forecast {
     /** A run of arguments of the request, as words of a {@link #read}. */
     record Arguments(int from, int to) {}
 
+    /** The memory that a read needs, and the part of it that is the reply. */
+    record Read(long bytes, long replyBytes) {}
+
     private final NodeCall call;
     private final DispatchServices services;
     private final MemoryBudget budget;
@@ -66,10 +69,10 @@ final class Forecast {
         return fits(need(false)) ? 0 : need(true);
     }
 
-    /** The measured need of a command that only reads. */
-    long ofRead(Command<NodeCall> read, Request its, int inDatabase, int inSlot) {
+    /** Measures a command that only reads. */
+    Read ofRead(Command<NodeCall> read, Request its, int inDatabase, int inSlot) {
         select(read, its, inDatabase, inSlot);
-        return readItself();
+        return new Read(readItself(), dryRun().replyBytes());
     }
 
     private void select(Command<NodeCall> next, Request its, int inDatabase, int inSlot) {

@@ -305,9 +305,10 @@ public final class UnitMemory extends AllocationGate {
         }
         NodeCall running = running();
         lackedBytes = 0;
-        long bytes = forecast().ofRead(command, running.request(), running.database(), slot);
-        if (lackedBytes == 0 && !(ofScript == null && call.session().replies().closeIfOverLimit(bytes, true))) {
-            noteLack(call.reply().buffer().size() + (ofScript == null ? bytes : bytes * COPIES_IN_SCRIPT) + REPLY_STEP_BYTES);
+        Forecast.Read read = forecast().ofRead(command, running.request(), running.database(), slot);
+        if (lackedBytes == 0 && !(ofScript == null && call.session().replies().closeIfOverLimit(read.replyBytes(), true))) {
+            long copiedBytes = ofScript == null ? 0 : read.replyBytes() * (COPIES_IN_SCRIPT - 1);
+            noteLack(call.reply().buffer().size() + read.bytes() + copiedBytes + REPLY_STEP_BYTES);
         }
     }
 
