@@ -121,10 +121,13 @@ class FullCacheTest {
     void aLargeValueWaitsForTheMemoryOfADeletedOne() throws IOException {
         start();
         client.ask("SET", "small", "1");
-        assertThat(client.ask("SETRANGE", "first", "20000000", "x").text()).isEqualTo("20000001");
-        client.send("DEL first\r\nSETRANGE second 20000000 x\r\n");
-        assertThat(client.frame().text()).isEqualTo("1");
-        assertThat(client.frame().text()).isEqualTo("20000001");
+        client.ask("SETRANGE", "large", "20000000", "x");
+        for (String policy : List.of("allkeys-lru", "noeviction")) {
+            client.configure("maxmemory-policy", policy);
+            client.send("DEL large\r\nSETRANGE large 20000000 x\r\n");
+            assertThat(client.frame().text()).isEqualTo("1");
+            assertThat(client.frame().text()).as(policy).isEqualTo("20000001");
+        }
         assertThat(info("evicted_keys")).isZero();
     }
 

@@ -380,7 +380,7 @@ public final class UnitMemory extends AllocationGate {
     /** Waits while others hold the memory that a script is entitled to: the JIT compiler, or buffers that its event loop has to send. */
     private void awaitReserve(long neededBytes, Runnable pause) {
         long begunNanos = services.clock().nanos();
-        while (!waitedInVain && outgrowsReserve(neededBytes + unseenBytes())) {
+        while (!waitedInVain && !fits(neededBytes)) {
             pause.run();
             LockSupport.parkNanos(RESERVE_POLL_NANOS);
             waitedInVain = services.clock().nanos() - begunNanos > RESERVE_WAIT_NANOS;
@@ -543,6 +543,9 @@ public final class UnitMemory extends AllocationGate {
     /** Whether the unit may take so many further bytes. It may use what it has reserved. */
     boolean fits(long bytes) {
         long all = bytes + unseenBytes();
+        if (budget.roomBytes() < all) {
+            cleanup.releasePages();
+        }
         return !(wrote ? outgrowsReserve(all) : budget.refuses(all - reservedBytes));
     }
 
@@ -562,9 +565,6 @@ public final class UnitMemory extends AllocationGate {
 
     /** The buffers of other consumers do not count against the unit, because they give way afterwards. */
     private boolean outgrowsReserve(long bytes) {
-        if (budget.roomBytes() < bytes) {
-            cleanup.releasePages();
-        }
         // the last resort: a GC pause under the unit's locks is better than an end halfway because of garbage
         boolean usedUp = budget.refusesReserve(bytes) && !budget.tryReclaim(bytes - usableReserveBytes());
         long nowBytes = budget.ledger().unyieldingBytes();
