@@ -17,6 +17,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.process.Claimant;
 import io.granary.node.routing.Router;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shards.ServedSlots;
@@ -219,22 +220,34 @@ public final class LabelQueries implements NodeFeature {
 
     private void answerShard(ReplyWriter reply, Request request, SlotQuestion asked, String note) {
         long mark = reply.buffer().mark();
-        try {
-            LabelQuery query = new LabelQuery(Stream.of(LabelQuery.Kind.values()).filter(kind -> request.is(0, PREFIX + kind))
-                    .findFirst().orElseThrow(() -> Errors.SYNTAX), request);
-            Scope scope = Scope.parse(note, keyspace);
-            served.answerByKey(reply, asked, slots -> {
-                long[] count = {0};
-                search(query, scope, slots, services.clock.unixMs(), result -> {
-                    reply.bulk(result);
-                    count[0]++;
-                });
-                reply.arrayBefore(mark, count[0]);
-            });
-        } catch (CommandException refused) {
-            reply.buffer().rewind(mark);
-            reply.error(refused.text());
+        Claimant claimant = replies.newClaimant();
+        while (true) {
+            try {
+                searchShard(reply, request, asked, note);
+                return;
+            } catch (CommandException refused) {
+                reply.buffer().rewind(mark);
+                if (!LaterReplies.isOwnShortage(refused) || !claimant.await(0)) {
+                    reply.error(refused.text());
+                    return;
+                }
+            }
         }
+    }
+
+    private void searchShard(ReplyWriter reply, Request request, SlotQuestion asked, String note) {
+        long mark = reply.buffer().mark();
+        LabelQuery query = new LabelQuery(Stream.of(LabelQuery.Kind.values()).filter(kind -> request.is(0, PREFIX + kind))
+                .findFirst().orElseThrow(() -> Errors.SYNTAX), request);
+        Scope scope = Scope.parse(note, keyspace);
+        served.answerByKey(reply, asked, slots -> {
+            long[] count = {0};
+            search(query, scope, slots, services.clock.unixMs(), result -> {
+                reply.bulk(result);
+                count[0]++;
+            });
+            reply.arrayBefore(mark, count[0]);
+        });
     }
 
     @Override
