@@ -38,12 +38,14 @@ import org.jspecify.annotations.Nullable;
  * @param propagation where changes are told: to the log, and to moves of slots
  * @param memoryGuard keeps the data below its limits
  * @param defrag gives back memory that the data no longer need
+ * @param claimEviction evicts keys for other consumers of memory
  * @param pauseBarrier waits for the writes that began before a pause
  * @param sourceVersion the highest version of a change for a source that the data or the log have had
  */
 record Storage(
         NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Spools spools, Propagation propagation,
-        MemoryGuard memoryGuard, ActiveDefrag defrag, PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
+        MemoryGuard memoryGuard, ActiveDefrag defrag, ClaimEviction claimEviction, PauseBarrier pauseBarrier,
+        AtomicLong sourceVersion) implements AutoCloseable {
 
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
     private static final int STRIPES = 1024;
@@ -76,15 +78,16 @@ record Storage(
         ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
         memoryGuard.afterEvictions(defrag::help);
         MemoryBudget budget = base.condition().budget();
-        budget.claims().evictFrom(new ClaimEviction(keyspace, memoryGuard, defrag, budget, base.faults()));
+        ClaimEviction claimEviction = new ClaimEviction(keyspace, memoryGuard, defrag, budget, base.faults());
+        budget.claims().evictFrom(claimEviction);
         MemoryAdvice.follow(configuration, base.condition().budget(), base.log());
         Spools spools = new Spools(
                 new SpoolFolder(base.surroundings().disk(), configuration::directory, () -> fileBytes(keyspace, configuration),
                         base.names()),
                 base.condition().budget(), allocator, base.faults(), base.clock(), base.log());
         history.share(spools.spills());
-        return new Storage(
-                memory, keyspace, expiry, history, spools, propagation, memoryGuard, defrag, new PauseBarrier(keyspace), new AtomicLong());
+        return new Storage(memory, keyspace, expiry, history, spools, propagation, memoryGuard, defrag, claimEviction,
+                new PauseBarrier(keyspace), new AtomicLong());
     }
 
     /** The disk space that spools leave free. A node that writes no files by itself needs none for its uncompressed values. */
@@ -134,6 +137,7 @@ record Storage(
         memoryGuard.close();
         spools.close();
         history.close();
+        claimEviction.close();
         keyspace.close();
     }
 }

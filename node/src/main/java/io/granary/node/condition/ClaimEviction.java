@@ -8,6 +8,8 @@ import io.granary.node.process.MemoryPart;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SnapshotWalk;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongPredicate;
 
 /**
@@ -26,6 +28,9 @@ public final class ClaimEviction implements Cache {
     private final ActiveDefrag defrag;
     private final MemoryBudget budget;
     private final Faults faults;
+    /** Each step holds the read lock, because a claim of a virtual thread may outlast the node. */
+    private final ReadWriteLock running = new ReentrantReadWriteLock();
+    private boolean closed;
 
     public ClaimEviction(Keyspace keyspace, MemoryGuard guard, ActiveDefrag defrag, MemoryBudget budget, Faults faults) {
         this.keyspace = keyspace;
@@ -48,14 +53,24 @@ public final class ClaimEviction implements Cache {
 
     @Override
     public Progress shrink(long missingBytes, long ownBytes, LongPredicate spared, boolean overdue) {
+        running.readLock().lock();
         try {
-            return guard.mayEvict() ? step(missingBytes, ownBytes, spared, overdue) : Progress.BLOCKED;
+            return closed ? Progress.EXHAUSTED : guard.mayEvict() ? step(missingBytes, ownBytes, spared, overdue) : Progress.BLOCKED;
         } catch (HeldLongException _) {
             return Progress.BLOCKED;
         } catch (RuntimeException | Error fault) {
             faults.fatal("expiry or eviction", fault);
             return Progress.EXHAUSTED;
+        } finally {
+            running.readLock().unlock();
         }
+    }
+
+    /** Ends all claims. Call this before the data are freed. */
+    public void close() {
+        running.writeLock().lock();
+        closed = true;
+        running.writeLock().unlock();
     }
 
     private Progress step(long missingBytes, long ownBytes, LongPredicate spared, boolean overdue) {
