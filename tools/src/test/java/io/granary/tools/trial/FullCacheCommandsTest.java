@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -34,8 +35,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The oracle of caches: a full cache accepts what an empty one accepts. The requests come from the command table. They run on a
  * {@link LargeValue} of a twentieth of the memory limit, and also with an argument of this size: alone, in a transaction, and in a script.
- * Before each request, the cache is filled to its {@code maxmemory} again. The empty cache gets only the requests that the full one has
- * refused. Both are processes in cgroups.
+ * Before each request, the cache is filled to its {@code maxmemory} again. If it refuses while it has keys to evict, it is emptied and gets
+ * the request again. Another process would not do, because two JVMs can differ by more than a value. The node runs in a cgroup.
  *
  * <p>{@code -Dgranary.values=LIST,SET} chooses the values. {@code -Dgranary.setups=1024,1024-compression-save} chooses the limits in MB
  * and the conditions.
@@ -44,6 +45,7 @@ class FullCacheCommandsTest {
 
     private static final String ORIGINAL = "{k}original";
     private static final int FILLER_BYTES = 3000;
+    private static final long PLANNED_JVM_BYTES = 150L << 20;
     /** Only these keys have an expiry, so the policy evicts no value of the test. */
     private static final String FILL = "for i = 1, 100 do redis.call('SET', KEYS[1] .. i, ARGV[1], 'EX', 99999) end";
 
@@ -59,7 +61,6 @@ class FullCacheCommandsTest {
     /** The target of MIGRATE. */
     private TestNode other;
     private Cache full;
-    private @Nullable Cache empty;
     private int fills;
     private int requests;
     private int evicting;
@@ -92,20 +93,35 @@ class FullCacheCommandsTest {
             first.prepare(LargeValue.STRING);
             toOld.ask("SET", "imported", "z".repeat(valueBytes()), "EX", "99999");
             first.node.ask("DEL " + ORIGINAL);
+            String both = any + " " + second.address();
             List<String> operations = List.of("add-node " + second.address() + " " + any,
                     "rebalance " + any + " --use-empty-primaries --yes",
                     "check " + any, "backup " + any + " " + backup, "restore " + any + " " + backup + " --replace --ignore-maxmemory",
                     "import " + any + " --from 127.0.0.1:" + old.port() + " --ignore-maxmemory",
                     "reshard " + any + " --from " + any + " --to " + second.address() + " --slots 4000 --yes",
-                    "rebalance " + any + " --weight " + second.address() + "=0 --yes");
+                    "rebalance " + any + " --weight " + second.address() + "=0 --yes",
+                    "del-node " + both + " --yes", "reshape " + both + " --shards 1 --replicas 1 --yes",
+                    "failover " + second.address(), "failover " + any,
+                    "reshape " + both + " --shards 2 --replicas 0 --allow-no-failover --yes",
+                    "reshape " + any + " --shards 1 --replicas 0 --allow-no-failover --yes");
             for (String operation : operations) {
-                for (Cache each : operations.indexOf(operation) < 2 ? List.of(first) : List.of(first, second)) {
-                    each.fill();
-                }
+                Stream.of(first, second).filter(Cache::takesWrites).forEach(Cache::fill);
                 Run.expecting(0, operation.split(" ", -1));
+                first.node.reconnect();
+                second.node.reconnect();
             }
-            assertThat(first.node.ask("STRLEN " + KEY).text()).isEqualTo(Long.toString(valueBytes() / 1_000_000 * 1_000_000L));
-            second.node.reconnect();
+            migrate(first);
+        }
+    }
+
+    /** A follower evicts nothing, so it gets more memory than its full source. */
+    private void migrate(Cache source) throws IOException {
+        try (Cache target = new Cache(true, limitBytes / 4 * 5)) {
+            for (String operation : List.of("follow " + source.address(), "take-over")) {
+                source.fill();
+                Run.expecting(0, (operation + " " + target.address() + " --yes").split(" ", -1));
+            }
+            assertThat(target.node.ask("STRLEN " + KEY).text()).isEqualTo(Long.toString(valueBytes() / 1_000_000 * 1_000_000L));
         }
     }
 
@@ -138,16 +154,15 @@ class FullCacheCommandsTest {
             // the cache keeps the memory of the last large request free for ten seconds
             await().atMost(Duration.ofSeconds(30)).pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
                 full.fill();
-                assertThat(full.node.info("memory", "used_memory")).as(full.state())
+                // with the code of all commands, the JVM exceeds its planned size, which the data make up for
+                long excessBytes = Math.max(0, full.node.info("memory", "mem_budget_runtime") - PLANNED_JVM_BYTES);
+                assertThat(excessBytes).as(full.state()).isLessThan(limitBytes / 10);
+                assertThat(full.node.info("memory", "used_memory") + excessBytes).as(full.state())
                         .isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
             });
             if (full.node.spilledBytes() == 0) {
                 // the resident size includes the page cache of a spill, so otherwise only the kernel can judge
                 assertThat(full.node.excessBytes()).isNegative();
-            }
-        } finally {
-            if (empty != null) {
-                empty.close();
             }
         }
         assertThat(violations).isEmpty();
@@ -186,15 +201,21 @@ class FullCacheCommandsTest {
         requests++;
         evicting += full.node.info("stats", "evicted_keys") > evicted + 100 ? 1 : 0;
         if (isRefusal(reply)) {
-            empty = empty == null ? new Cache(true) : empty;
-            empty.prepare(value);
-            if (!isRefusal(empty.send(command, form, request))) {
-                String violation = "%s, %s, %.100s: %s (%s)".formatted(value, form, String.join(" ", request), reply.text(), state);
-                System.out.println(violation);
-                violations.add(violation);
+            String refusal = "%s, %s, %.100s".formatted(value, form, String.join(" ", request));
+            if (full.hasEvictableKeys() && isAcceptedWhenEmpty(value, command, form, request)) {
+                violations.add("%s: %s (%s)".formatted(refusal, reply.text(), state));
+                System.out.println(violations.getLast());
+            } else {
+                System.out.println("Too large for an empty cache: " + refusal);
             }
         }
         return reply;
+    }
+
+    private boolean isAcceptedWhenEmpty(LargeValue value, Command<?> command, Form form, List<String> request) throws IOException {
+        full.empty();
+        full.prepare(value);
+        return !isRefusal(full.send(command, form, request));
     }
 
     private static boolean isRefusal(Frame reply) {
@@ -211,7 +232,11 @@ class FullCacheCommandsTest {
         private boolean changed;
 
         Cache(boolean ownsSlots) throws IOException {
-            node = new LimitedNode(directory, limitBytes, "appendonly=no", "maxmemory=auto", "maxmemory-policy=volatile-lru",
+            this(ownsSlots, limitBytes);
+        }
+
+        Cache(boolean ownsSlots, long memoryBytes) throws IOException {
+            node = new LimitedNode(directory, memoryBytes, "appendonly=no", "maxmemory=auto", "maxmemory-policy=volatile-lru",
                     "compression=" + (compresses ? "yes" : "no"), "save=99999 1", "rdb-key-save-delay=200");
             try {
                 node.start(warmsUp);
@@ -226,6 +251,10 @@ class FullCacheCommandsTest {
 
         String address() {
             return "127.0.0.1:" + node.port();
+        }
+
+        boolean takesWrites() {
+            return IntStream.range(0, 100).anyMatch(tag -> !node.ask("DEL {" + tag + "}").isError());
         }
 
         /** Writes until the cache evicts for that, and begins a save if the setup has one. */
@@ -245,6 +274,15 @@ class FullCacheCommandsTest {
             }
         }
 
+        boolean hasEvictableKeys() {
+            return !node.ask("INFO keyspace").text().matches("(?s).*db0:keys=\\d+,expires=0,.*");
+        }
+
+        void empty() {
+            Stream.of("BGSAVE CANCEL", "FT.DROPINDEX 1", "FLUSHALL SYNC", "MEMORY PURGE").forEach(node::ask);
+            stored = null;
+        }
+
         void prepare(LargeValue value) {
             if (stored != value) {
                 Stream.of("{k}*", "doc*").flatMap(pattern -> node.ask("KEYS " + pattern).items().stream())
@@ -256,7 +294,7 @@ class FullCacheCommandsTest {
             }
             if (stored != value || changed) {
                 Stream.of("SELECT 1", "DEL " + KEY + " " + TARGET, "SELECT 0", "DEL " + KEY + " " + TARGET).forEach(node::ask);
-                assertThat(node.ask("COPY " + ORIGINAL + " " + KEY)).isNotInstanceOf(Frame.ErrorFrame.class);
+                assertThat(node.ask("COPY " + ORIGINAL + " " + KEY)).as(this::state).isNotInstanceOf(Frame.ErrorFrame.class);
             }
             stored = value;
             changed = false;
