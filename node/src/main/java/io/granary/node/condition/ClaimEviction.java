@@ -69,8 +69,11 @@ public final class ClaimEviction implements Cache {
     /** Ends all claims. Call this before the data are freed. */
     public void close() {
         running.writeLock().lock();
-        closed = true;
-        running.writeLock().unlock();
+        try {
+            closed = true;
+        } finally {
+            running.writeLock().unlock();
+        }
     }
 
     private Progress step(long missingBytes, long ownBytes, LongPredicate spared, boolean overdue) {
