@@ -47,7 +47,8 @@ class ComposeTest {
     private static final String NO_DOCKER = "ComposeTest is skipped, because no Docker answers";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int KEYS = 100;
-    private static final long IMAGE_BYTES_MAX = 140_000_000;
+    /** Builds of one commit have 138 to 141 MB, because the AOT cache differs. */
+    private static final long IMAGE_BYTES_MAX = 143_000_000;
     private static final long SMALL_BYTES = 256L << 20;
     private static final long CACHE_BYTES = 100L << 20;
     private static final long HALF_A_CORE = 500_000_000;
