@@ -30,6 +30,6 @@ if __name__ == "__main__":
                 accepted.append(number)
             if not accepted:
                 restore_prefetched_jobs()
-        except (OperationalError, RedisError) as error:
+        except (OperationalError, RedisError, AttributeError) as error:
             print(repr(error), file=sys.stderr)
         print(*accepted, flush=True)
