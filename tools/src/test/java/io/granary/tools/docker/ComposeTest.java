@@ -47,7 +47,7 @@ class ComposeTest {
     private static final String NO_DOCKER = "ComposeTest is skipped, because no Docker answers";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int KEYS = 100;
-    /** Builds of one commit have 138 to 141 MB, because the AOT cache differs. */
+    /** Builds have had 138 to 140.3 MB. The size of the AOT cache varies. */
     private static final long IMAGE_BYTES_MAX = 143_000_000;
     private static final long SMALL_BYTES = 256L << 20;
     private static final long CACHE_BYTES = 100L << 20;

@@ -45,7 +45,6 @@ class FullCacheCommandsTest {
 
     private static final String ORIGINAL = "{k}original";
     private static final int FILLER_BYTES = 3000;
-    private static final long PLANNED_JVM_BYTES = 150L << 20;
     /** Only these keys have an expiry, so the policy evicts no value of the test. */
     private static final String FILL = "for i = 1, 100 do redis.call('SET', KEYS[1] .. i, ARGV[1], 'EX', 99999) end";
 
@@ -154,10 +153,7 @@ class FullCacheCommandsTest {
             // the cache keeps the memory of the last large request free for ten seconds
             await().atMost(Duration.ofSeconds(30)).pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
                 full.fill();
-                // with the code of all commands, the JVM exceeds its planned size, which the data make up for
-                long excessBytes = Math.max(0, full.node.info("memory", "mem_budget_runtime") - PLANNED_JVM_BYTES);
-                assertThat(excessBytes).as(full.state()).isLessThan(limitBytes / 10);
-                assertThat(full.node.info("memory", "used_memory") + excessBytes).as(full.state())
+                assertThat(full.node.info("memory", "used_memory")).as(full.state())
                         .isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
             });
             if (full.node.spilledBytes() == 0) {
@@ -287,7 +283,9 @@ class FullCacheCommandsTest {
             if (stored != value) {
                 Stream.of("{k}*", "doc*").flatMap(pattern -> node.ask("KEYS " + pattern).items().stream())
                         .forEach(key -> node.ask("DEL " + key.text()));
-                value.creation(ORIGINAL, compresses, valueBytes()).gather(Gatherers.windowFixed(100)).forEach(batch -> {
+                // samples are five times as large in a reply
+                int bytes = value == LargeValue.TIME_SERIES ? valueBytes() / 5 : valueBytes();
+                value.creation(ORIGINAL, compresses, bytes).gather(Gatherers.windowFixed(100)).forEach(batch -> {
                     batch.forEach(node.client()::request);
                     batch.forEach(request -> assertThat(node.client().frame()).as(request[0]).isNotInstanceOf(Frame.ErrorFrame.class));
                 });

@@ -36,9 +36,9 @@ enum LargeValue {
     CUCKOO("CUCKOO", "CF.RESERVE @ 60000000", 0, "capacity=99"),
     COUNT_MIN("CMS", "CMS.INITBYDIM @ 12000000 1", 0, "destination={k}large error=0.1 probability=0.1"),
     TOP_K("TOPK", "TOPK.RESERVE @ 10 6000000 1 0.9", 0, ""),
-    /** Each element stands for 1,000 random samples, which take about as many bytes in a reply. */
+    /** Each element stands for 1,000 random samples, which take about as many bytes. */
     TIME_SERIES("TIMESERIES", "TS.CREATE @ DUPLICATE_POLICY LAST LABELS a b; "
-            + "EVAL for\ti=1,1000\tdo\tredis.call('TS.ADD',KEYS[1],ARGV[1]*1000+i,math.random())end 1 @ # $", 40_000,
+            + "EVAL for\ti=1,1000\tdo\tredis.call('TS.ADD',KEYS[1],ARGV[1]*1000+i,math.random())end 1 @ # $", 8000,
             "fromTimestamp=0 toTimestamp=99999999 aggregators=avg filterExpr=a=b label=a reducer=sum max_count=99999999"),
     /** These two types have no large values. */
     T_DIGEST("TDIGEST", "TDIGEST.CREATE @; TDIGEST.ADD @ 1 2 3", 0, "low=0"),
