@@ -77,7 +77,7 @@ public final class MemoryClaims {
             return null;
         }
         open.incrementAndGet();
-        return new MemoryClaim(budget, from, clock, bytes, ownBytes, keys, previous == null ? 0 : previous.bytes());
+        return new MemoryClaim(budget, from, clock, bytes, ownBytes, keys, previous);
     }
 
     /**

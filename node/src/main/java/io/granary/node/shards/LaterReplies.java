@@ -123,8 +123,8 @@ public final class LaterReplies {
         }
     }
 
-    /** Writes a reply, or the error with which this ends. */
-    private ByteBuf write(boolean resp3, Work work) {
+    /** Writes a reply, or the error with which the work ends, into a buffer that the caller releases. */
+    public ByteBuf write(boolean resp3, Work work) {
         return writeEvicting(reply -> {
             reply.resp3(resp3);
             long mark = reply.buffer().mark();

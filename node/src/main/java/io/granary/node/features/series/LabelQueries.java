@@ -17,7 +17,6 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
-import io.granary.node.process.Claimant;
 import io.granary.node.routing.Router;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shards.ServedSlots;
@@ -109,7 +108,7 @@ public final class LabelQueries implements NodeFeature {
         served = new ServedSlots(services.view, services.condition, services.linked);
         connections = new ShardConnections(services.connector);
         shards = new Shards(SUBCOMMAND, services.view,
-                (request, asked, note, done) -> done.accept(replies.writeEvicting(reply -> answerShard(reply, request, asked, note))),
+                (request, asked, note, done) -> done.accept(replies.write(false, shardSearch(request, asked, note))),
                 connections, services.reads, services.clock);
     }
 
@@ -211,28 +210,15 @@ public final class LabelQueries implements NodeFeature {
         ClientSession session = call.session();
         ConfirmedReads confirmed = services.reads.get();
         int term = session.answers().term();
-        replies.answer(session, 0, (reply, _) -> answerShard(reply, request, asked, note), () -> {
+        replies.answer(session, 0, shardSearch(request, asked, note), () -> {
             if (confirmed.applies(false)) {
                 confirmed.shows(session, false, term, confirmed.endOf(Router.NO_KEYS));
             }
         });
     }
 
-    private void answerShard(ReplyWriter reply, Request request, SlotQuestion asked, String note) {
-        long mark = reply.buffer().mark();
-        Claimant claimant = replies.newClaimant();
-        while (true) {
-            try {
-                searchShard(reply, request, asked, note);
-                return;
-            } catch (CommandException refused) {
-                reply.buffer().rewind(mark);
-                if (!LaterReplies.isOwnShortage(refused) || !claimant.await(0)) {
-                    reply.error(refused.text());
-                    return;
-                }
-            }
-        }
+    private LaterReplies.Work shardSearch(Request request, SlotQuestion asked, String note) {
+        return replies.repeatedForMemory((reply, _) -> searchShard(reply, request, asked, note));
     }
 
     private void searchShard(ReplyWriter reply, Request request, SlotQuestion asked, String note) {
