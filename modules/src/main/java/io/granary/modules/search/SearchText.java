@@ -6,14 +6,14 @@ import io.granary.slots.command.CommandException;
 import java.nio.charset.StandardCharsets;
 
 /** Arguments and replies as strings in which each character is one byte. */
-final class SearchText {
+public final class SearchText {
 
     /** The most bytes of a query or a name. */
     private static final int BYTES_MAX = 1 << 20;
 
     private SearchText() {}
 
-    static String of(Request request, int argument) {
+    public static String of(Request request, int argument) {
         if (request.length(argument) > BYTES_MAX) {
             throw new CommandException("ERR an argument of a search has more than " + BYTES_MAX + " bytes");
         }

@@ -5,7 +5,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /** What the machine, or the container, gives this process and what the process takes of it. */
 public final class Machine {
@@ -31,7 +30,7 @@ public final class Machine {
 
     /** The memory of the machine, regardless of control groups; the highest number where the system does not tell. */
     static long physicalBytes() throws IOException {
-        long bytes = Files.isReadable(MEMORY) ? figure(Files.readAllLines(MEMORY), "MemTotal:") : 0;
+        long bytes = Files.isReadable(MEMORY) ? figure(Files.readString(MEMORY, StandardCharsets.ISO_8859_1), "MemTotal:") : 0;
         return bytes == 0 ? Long.MAX_VALUE : bytes;
     }
 
@@ -56,7 +55,7 @@ public final class Machine {
 
     /** As {@link #residentBytes()}, but with at most so many bytes of mapped files. */
     public static long residentBytes(long fileBytesMax) {
-        List<String> status = lines(STATUS);
+        String status = read(STATUS);
         return figure(status, "VmRSS:") - Math.max(0, figure(status, "RssFile:") - fileBytesMax);
     }
 
@@ -67,23 +66,19 @@ public final class Machine {
 
     /** A number of kilobytes in a file of the system, in bytes; 0 if it is not there. */
     private static long figure(Path file, String name) {
-        return figure(lines(file), name);
+        return figure(read(file), name);
     }
 
-    private static long figure(List<String> lines, String name) {
-        for (String line : lines) {
-            if (line.startsWith(name)) {
-                return Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024;
-            }
-        }
-        return 0;
+    private static long figure(String text, String name) {
+        int at = text.indexOf(name);
+        return at < 0 ? 0 : Long.parseLong(text.substring(at + name.length(), text.indexOf(" kB", at)).strip()) * 1024;
     }
 
-    private static List<String> lines(Path file) {
+    private static String read(Path file) {
         try {
-            return Files.exists(file) ? Files.readAllLines(file) : List.of();
+            return Files.readString(file, StandardCharsets.ISO_8859_1);
         } catch (IOException _) {
-            return List.of();
+            return "";
         }
     }
 

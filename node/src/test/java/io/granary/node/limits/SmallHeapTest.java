@@ -210,6 +210,30 @@ final class SmallHeapTest {
     }
 
     @Test
+    void searchCommandsRefuseArgumentsWhoseCopiesWouldFillTheHeap() {
+        String large = text(15 * MB);
+        try (Connection client = cluster.connect()) {
+            for (String command : List.of("FT.SEARCH", "FT.DICTADD", "FT.CREATE")) {
+                assertThat(error(client, words(command, each(5, _ -> large)))).as(command).startsWith("ERR the arguments");
+            }
+            assertThat(error(client, "FT.INFO", text(MB + 1))).startsWith("ERR an argument of a search has more than");
+        }
+    }
+
+    @Test
+    void anIndexIgnoresAKeyNameThatWouldFillTheHeap() {
+        try (Connection client = cluster.connect()) {
+            reply(client, words("FT.CREATE names PREFIX 1 x SCHEMA n NUMERIC"));
+            String key = text(40 * MB);
+            reply(client, "HSET", key, "n", "1");
+            reply(client, words("HSET x n 1"));
+            assertThat(reply(client, words("FT.SEARCH names * NOCONTENT")).items()).map(Frame::text).containsExactly("1", "x");
+            reply(client, words("FT.DROPINDEX names DD"));
+            assertThat(reply(client, "DEL", key).text()).isEqualTo("1");
+        }
+    }
+
+    @Test
     void anIntersectionOfVeryManyLargeSetsFits() {
         try (Connection client = node.connect()) {
             reply(client, "EVAL", "for i = 1, 5000 do redis.call('SADD', KEYS[1], 'member:' .. i) end", "1", "s");

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Index implements AutoCloseable {
 
-    private static final int KEY_BYTES_MAX = 1 << 16;
+    static final int KEY_BYTES_MAX = 1 << 16;
     private static final int SCANNED_KEYS = 32;
 
     /** How long a search in steps may wait for its next step. */

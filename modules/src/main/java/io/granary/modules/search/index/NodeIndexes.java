@@ -70,7 +70,7 @@ public final class NodeIndexes implements AutoCloseable {
 
         @Override
         public void happened(SlotStore store, MemorySegment key, long offset, int length, @Nullable String event) {
-            if (store.database() != DATABASE || "keymiss".equals(event)) {
+            if (store.database() != DATABASE || length > Index.KEY_BYTES_MAX || "keymiss".equals(event)) {
                 return;
             }
             for (MemorySegment prefix : prefixes.candidates(key, offset, length)) {

@@ -11,6 +11,8 @@ public final class Words {
 
     private static final int BYTES_MAX = 1 << 20;
 
+    public static final CommandException TOO_LONG = new CommandException("ERR the arguments have more than " + BYTES_MAX + " bytes");
+
     private final List<String> words;
     private int next;
 
@@ -25,7 +27,7 @@ public final class Words {
         for (int i = first; i < request.count(); i++) {
             bytes += request.length(i);
             if (bytes > BYTES_MAX) {
-                throw new CommandException("ERR the arguments have more than " + BYTES_MAX + " bytes");
+                throw TOO_LONG;
             }
             words.add(new String(request.toBytes(i), StandardCharsets.ISO_8859_1));
         }

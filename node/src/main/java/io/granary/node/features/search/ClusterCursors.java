@@ -64,12 +64,12 @@ final class ClusterCursors {
 
     /** Whether a request concerns a cursor of an index over all slots, or names an index that no single slot can have. */
     static boolean concern(Request request) {
-        return request.count() > 3 && (number(request) >>> NUMBER_BITS > 0 || !Definition.hasTag(ClusterSearch.text(request, 2)));
+        return request.count() > 3 && (number(request) >>> NUMBER_BITS > 0 || !Definition.hasTag(request.toText(2)));
     }
 
     private static long number(Request request) {
         try {
-            return Long.parseLong(ClusterSearch.text(request, 3));
+            return Long.parseLong(request.toText(3));
         } catch (NumberFormatException _) {
             return 0;
         }

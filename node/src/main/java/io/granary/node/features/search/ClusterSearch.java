@@ -12,9 +12,11 @@ import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.MergedSpellCheck;
 import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.ProfileCommand;
+import io.granary.modules.search.SearchText;
 import io.granary.modules.search.ShardOptions;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.Words;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
@@ -26,6 +28,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -47,6 +50,9 @@ final class ClusterSearch implements ClusterIndexes {
 
     /** How long a client waits for a change of the definitions. */
     private static final long CHANGE_TIMEOUT_MS = 30_000;
+
+    /** No valid request is longer: its name, its query, its options and their headers have up to 1 MB each. */
+    private static final long REQUEST_BYTES_MAX = 4 << 20;
 
     /** These wait for a new index, however long it reads the keys. Each request to the shards has a timeout of its own. */
     private static final Set<String> WAITING = Set.of(
@@ -97,10 +103,6 @@ final class ClusterSearch implements ClusterIndexes {
         this.random = random;
     }
 
-    static String text(Request request, int argument) {
-        return new String(request.toBytes(argument), StandardCharsets.ISO_8859_1);
-    }
-
     @Override
     public boolean concern(Command<?> command, Request request) {
         String name = command.fullName();
@@ -121,14 +123,17 @@ final class ClusterSearch implements ClusterIndexes {
             return false;
         }
         // an index of one slot has a tag in its name
-        String index = text(request, argument);
+        String index = request.toText(argument);
         return !Definition.hasTag(index) || definitions.find(index) != null;
     }
 
     @Override
     public void answer(ClientSession session, Command<?> command, Request request, KeyRights rights) {
+        if (request.extent() > REQUEST_BYTES_MAX) {
+            throw Words.TOO_LONG;
+        }
         byte[][] arguments = new byte[request.count()][];
-        Arrays.setAll(arguments, request::toBytes);
+        Arrays.setAll(arguments, i -> HeapRoom.copy(request, i));
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
         ClientSearch search = new ClientSearch(arguments, session::isConnected, shards, statistics, share);
         Request copy = search.request();
@@ -154,7 +159,7 @@ final class ClusterSearch implements ClusterIndexes {
         if (!command.fullName().equals("ft.info")) {
             return false;
         }
-        Definition definition = definitions.find(text(request, 1));
+        Definition definition = definitions.find(SearchText.of(request, 1));
         if (definition == null) {
             throw new CommandException(InfoCommand.UNKNOWN_IN_SCRIPT);
         }
@@ -164,7 +169,7 @@ final class ClusterSearch implements ClusterIndexes {
     }
 
     private Definition definition(Request request, Command<?> command, KeyRights rights) {
-        String name = text(request, NAMES.getOrDefault(command.fullName(), 1));
+        String name = SearchText.of(request, NAMES.getOrDefault(command.fullName(), 1));
         Definition definition = definitions.find(name);
         if (definition == null) {
             String refusal = REFUSALS.get(command.fullName());
@@ -176,7 +181,7 @@ final class ClusterSearch implements ClusterIndexes {
 
     /** Refuses another node whose user may not use the keys of the index. */
     void requireRights(Request request, KeyRights rights) {
-        Definition definition = request.count() > 1 ? definitions.find(text(request, 1)) : null;
+        Definition definition = request.count() > 1 ? definitions.find(SearchText.of(request, 1)) : null;
         if (definition != null) {
             Definitions.require(rights, definition, request.is(0, "FT.DROPINDEX"));
         }
@@ -198,8 +203,7 @@ final class ClusterSearch implements ClusterIndexes {
                 yield (reply, _) -> merged.write(reply, search, random.get(), clock::unixMs);
             }
             case "ft.profile" -> {
-                LaterReplies.Work searching = of(
-                        text(request, 2).toUpperCase(Locale.ROOT).equals("AGGREGATE") ? "ft.aggregate" : "ft.search", definition,
+                LaterReplies.Work searching = of(request.is(2, "AGGREGATE") ? "ft.aggregate" : "ft.search", definition,
                         search.with(ProfileCommand.search(request)), rights);
                 yield (reply, memory) -> {
                     long begunNanos = clock.nanos();
@@ -231,16 +235,16 @@ final class ClusterSearch implements ClusterIndexes {
                 };
             }
             case "ft.aliasadd", "ft.aliasupdate" -> withFreeName(search, Definitions.ALIAS_EXISTS,
-                    definitions.alias(text(request, 1), text(request, 2), command.equals("ft.aliasupdate"), rights));
-            case "ft.aliaslist" -> (reply, _) -> writeSet(reply, definitions.aliases(text(request, 1)));
-            case "ft.aliasdel" -> definitions.deleteAlias(text(request, 1));
+                    definitions.alias(SearchText.of(request, 1), SearchText.of(request, 2), command.equals("ft.aliasupdate"), rights));
+            case "ft.aliaslist" -> (reply, _) -> writeSet(reply, definitions.aliases(SearchText.of(request, 1)));
+            case "ft.aliasdel" -> definitions.deleteAlias(SearchText.of(request, 1));
             default -> throw new IllegalStateException(command);
         };
     }
 
     /** Refuses a new name that an index of one slot already has. The clients of that index would get the documents of another one. */
     private LaterReplies.Work withFreeName(ClientSearch search, CommandException taken, LaterReplies.Work naming) {
-        String name = text(search.request(), 1);
+        String name = SearchText.of(search.request(), 1);
         return (reply, memory) -> {
             if (Definition.hasTag(name) && definitions.find(name) == null
                     && texts(search.ask(NodeSearch.ALL_NAMES, memory), Set.of()).contains(name)) {

@@ -1,6 +1,7 @@
 package io.granary.node.features.search;
 
 import io.granary.modules.search.IndexCommands;
+import io.granary.modules.search.SearchText;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.schema.Definition;
@@ -46,7 +47,7 @@ final class Definitions {
     }
 
     private static Definition parse(Request request) {
-        return Definition.parse(ClusterSearch.text(request, 1), Words.of(request, 2).all());
+        return Definition.parse(SearchText.of(request, 1), Words.of(request, 2).all());
     }
 
     static void require(KeyRights rights, Definition definition, boolean written) {

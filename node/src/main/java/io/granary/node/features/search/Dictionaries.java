@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.SearchText;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.node.shards.LaterReplies;
@@ -33,7 +34,7 @@ final class Dictionaries {
      * Whether a request concerns a dictionary of the cluster. One whose name has a tag lies in a slot, beside the indexes with this tag.
      */
     static boolean concern(Request request) {
-        return request.count() > 1 && !Definition.hasTag(ClusterSearch.text(request, 1));
+        return request.count() > 1 && !Definition.hasTag(request.toText(1));
     }
 
     /** The words of a dictionary; null if there is none with this name. */
@@ -47,7 +48,7 @@ final class Dictionaries {
     }
 
     LaterReplies.Work add(Request request) {
-        String name = ClusterSearch.text(request, 1);
+        String name = SearchText.of(request, 1);
         List<String> added = Words.of(request, 2).all();
         return (reply, _) -> {
             Set<String> all = words(name);
@@ -66,7 +67,7 @@ final class Dictionaries {
     }
 
     LaterReplies.Work delete(Request request) {
-        String name = ClusterSearch.text(request, 1);
+        String name = SearchText.of(request, 1);
         Set<String> deleted = Set.copyOf(Words.of(request, 2).all());
         return (reply, _) -> {
             long found = words(name).stream().filter(deleted::contains).count();
@@ -80,7 +81,7 @@ final class Dictionaries {
     }
 
     LaterReplies.Work dump(Request request) {
-        String name = ClusterSearch.text(request, 1);
+        String name = SearchText.of(request, 1);
         return (reply, _) -> ClusterSearch.writeSet(reply, words(name).stream().sorted().toList());
     }
 }

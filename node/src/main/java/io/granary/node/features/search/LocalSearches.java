@@ -2,6 +2,7 @@ package io.granary.node.features.search;
 
 import io.granary.gossip.ClusterView;
 import io.granary.modules.search.NodeSearch;
+import io.granary.modules.search.SearchText;
 import io.granary.modules.search.index.Catalog;
 import io.granary.modules.search.index.LinkWriter;
 import io.granary.modules.search.index.NodeIndexes;
@@ -294,7 +295,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
                 }
             }
             if (deletes(request)) {
-                delete(ClusterSearch.text(request, 1), served);
+                delete(SearchText.of(request, 1), served);
                 reply.ok();
                 return;
             }

@@ -30,9 +30,11 @@ import io.granary.node.system.Clock;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -128,11 +130,12 @@ public final class SearchService implements NodeFeature {
         SlotQuestion slots = SlotQuestion.of(call.request().toText(2));
         byte[][] request = new byte[call.request().count() - REQUEST][];
         for (int i = 0; i < request.length; i++) {
-            request[i] = call.request().toBytes(REQUEST + i);
+            request[i] = HeapRoom.copy(call.request(), REQUEST + i);
         }
         Request copy = InternalRequests.of(request);
+        String note = new String(HeapRoom.copy(call.request(), 3), StandardCharsets.ISO_8859_1);
         if (copy.is(0, "FT.CURSOR")) {
-            cursors.answerNode(call.session(), copy, ClusterSearch.text(call.request(), 3), call::mayUseKeysWith);
+            cursors.answerNode(call.session(), copy, note, call::mayUseKeysWith);
             return;
         }
         search.requireRights(copy, call::mayUseKeysWith);
@@ -141,7 +144,7 @@ public final class SearchService implements NodeFeature {
         ConfirmedReads confirmed = reads.get();
         int term = session.answers().term();
         boolean write = LocalSearches.deletes(copy);
-        local.search(copy, slots, ClusterSearch.text(call.request(), 3), found -> LaterReplies.send(client, found, () -> {
+        local.search(copy, slots, note, found -> LaterReplies.send(client, found, () -> {
             if (confirmed.applies(write)) {
                 confirmed.shows(session, write, term, confirmed.endOf(Router.NO_KEYS));
             }
