@@ -118,6 +118,15 @@ class FullCacheTest {
     }
 
     @Simulated
+    void eachLargeRequestOfAPipelineEvictsKeys() throws IOException {
+        start();
+        fill();
+        client.send("SETRANGE first 9000000 x\r\nSETRANGE second 9000000 x\r\n");
+        assertThat(client.frame().text()).isEqualTo("9000001");
+        assertThat(client.frame().text()).isEqualTo("9000001");
+    }
+
+    @Simulated
     void aLargeValueWaitsForTheMemoryOfADeletedOne() throws IOException {
         start();
         client.ask("SET", "small", "1");

@@ -31,7 +31,7 @@ final class JsonMerge {
         long end = patch.end(patchAt);
         for (long name = patch.first(patchAt); name < end; ) {
             long value = patch.end(name);
-            if (patch.type(value) != JsonType.NULL && !(object && document.member(at, patch.textBytes(name)) >= 0)) {
+            if (patch.type(value) != JsonType.NULL && !(object && document.member(at, patch, name) >= 0)) {
                 out.name(patch, name);
                 merge(document, -1, patch, value, out);
             }
@@ -45,7 +45,7 @@ final class JsonMerge {
         long end = document.end(at);
         for (long name = document.first(at); name < end; ) {
             long value = document.end(name);
-            long change = patch.member(patchAt, document.textBytes(name));
+            long change = patch.member(patchAt, document, name);
             long changed = change < 0 ? -1 : patch.end(change);
             if (change < 0 || patch.type(changed) != JsonType.NULL) {
                 out.name(document, name);

@@ -111,7 +111,7 @@ public final class JsonReadCommands {
             if (argument >= call.argc()) {
                 throw Errors.wrongArity("json.get");
             }
-            return call.request().toBytes(argument);
+            return HeapRoom.copy(call.request(), argument);
         }
 
         private static JsonReply.Format format(SlotCall call, int argument) {

@@ -69,7 +69,7 @@ final class ClientEviction {
         long announcedBytes = bytes + input.missingBytes();
         if (copies * announcedBytes > budget.roomBytes() + budget.claims().releasableBytes()) {
             budget.report().noteRefusal();
-        } else if (session.suspension().awaitMemory(budget.claims(), copies * Math.min(announcedBytes, 2 * bytes), Set.of())) {
+        } else if (session.suspension().awaitMemory(budget.claims(), copies * Math.min(announcedBytes, 2 * bytes), 0, Set.of())) {
             return false;
         }
         log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.report().shortage() + ": "

@@ -165,11 +165,10 @@ public final class Suspension {
 
     /**
      * Lets the client's next request wait while the node evicts keys for it. Returns false if the request has to be refused instead.
-     *
-     * @param keys the hashes of the keys that the request uses
+     * {@link MemoryClaims#open} describes the parameters.
      */
-    public boolean awaitMemory(MemoryClaims claims, long bytes, Set<Long> keys) {
-        MemoryClaim claim = claims.open(bytes, session.bufferBytes(), keys, endedClaim);
+    public boolean awaitMemory(MemoryClaims claims, long bytes, long boundBytes, Set<Long> keys) {
+        MemoryClaim claim = claims.open(bytes, boundBytes, session.bufferBytes(), keys, endedClaim);
         endedClaim = null;
         if (claim != null) {
             reasons.add(Reason.MEMORY);
@@ -204,6 +203,11 @@ public final class Suspension {
     /** A request that runs in steps keeps its last claim until it ends, so that it cannot claim the same memory again and again. */
     private void resume() {
         session.resume();
+        forgetClaim();
+    }
+
+    /** Lets the next request begin with a claim of its own, unless the current one has further steps. */
+    public void forgetClaim() {
         if (progress == null) {
             endedClaim = null;
         }

@@ -141,9 +141,14 @@ public final class TransactionCommands {
                 call.reply().nullArray();
             }
         } finally {
-            transaction.unlockKept();
-            keyspace.unlock(stripes);
-            if (!runsLater && !call.memory().startsOver()) {
+            try {
+                // this reads the sizes of the keys
+                runsLater = runsLater || call.memory().startsOver();
+            } finally {
+                transaction.unlockKept();
+                keyspace.unlock(stripes);
+            }
+            if (!runsLater) {
                 call.watches().endTransaction(caller);
             }
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class Forecast {
 
     /** No reply of stored elements, with its copies, is so many times larger than their key. */
-    private static final long EXPANSION_MAX = 16;
+    static final long EXPANSION_MAX = 16;
 
     /** A run of arguments of the request, as words of a {@link #read}. */
     record Arguments(int from, int to) {}

@@ -19,8 +19,6 @@ import io.granary.slots.command.ReplyTooLongException;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
-import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -60,9 +58,6 @@ public final class UnitMemory extends AllocationGate {
     /** The JVM frees the memory of finished compilations every five seconds. */
     private static final long RESERVE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RESERVE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-    /** So many keys of a unit are protected from the eviction that it waits for. */
-    private static final int SPARED_KEYS_MAX = 1024;
 
     private final NodeCall call;
     private final DispatchServices services;
@@ -146,6 +141,9 @@ public final class UnitMemory extends AllocationGate {
     private void endUnit() {
         if (reservedBytes > 0) {
             budget.reserve(-reservedBytes);
+        }
+        if (!startsOver && !call.isOfWokenClient() && call.caller() instanceof ClientSession client) {
+            client.suspension().forgetClaim();
         }
         dirty = false;
         wrote = false;
@@ -269,24 +267,12 @@ public final class UnitMemory extends AllocationGate {
     private boolean awaitMemory() {
         long bytes = lackedBytes;
         lackedBytes = 0;
-        startsOver = !wrote && call.changes() == 0 && mayStartOver()
-                && call.session().suspension().awaitMemory(budget.claims(), bytes, keysOfUnit());
-        return startsOver;
-    }
-
-    private Set<Long> keysOfUnit() {
-        Set<Long> hashes = new HashSet<>();
-        CommandQueue.Visitor<NodeCall> collector = (command, request) -> command.keys(request, (key, _) -> {
-            if (hashes.size() < SPARED_KEYS_MAX) {
-                hashes.add(services.keyspace().hash(request.bytes(), request.offset(key), request.length(key)));
-            }
-        });
-        if (call.caller().transaction().open()) {
-            call.caller().transaction().queue().forEach(services.table(), new Request(), collector);
-        } else {
-            collector.visit(Objects.requireNonNull(services.table().find(call.request())), call.request());
+        startsOver = false;
+        if (!wrote && call.changes() == 0 && mayStartOver()) {
+            UnitKeys keys = new UnitKeys(call, services);
+            startsOver = call.session().suspension().awaitMemory(budget.claims(), bytes, keys.needBytesMax(), keys.hashes());
         }
-        return hashes;
+        return startsOver;
     }
 
     /** Notes that the unit needs so many bytes of free memory. Later needs may be mere consequences of the first one. */

@@ -20,7 +20,7 @@ public final class Claimant {
      * @param bytes the least amount of free memory that the task needs; 0 if it does not know
      */
     public boolean await(long bytes) {
-        MemoryClaim claim = claims.open(bytes, 0, Set.of(), previous);
+        MemoryClaim claim = claims.open(bytes, 0, 0, Set.of(), previous);
         if (claim == null) {
             return false;
         }

@@ -18,10 +18,8 @@ public final class MemoryClaim {
     /** The result of {@link #advance} when the consumer should try again. */
     public static final long ENDED = -1;
 
-    /** A need of unknown size gets at most this fraction of the limit. A runaway script would otherwise empty the cache. */
+    /** A need that its keys do not explain gets at most this part of the limit. A runaway script would otherwise empty the cache. */
     private static final int GUESSED_SHARE = 4;
-    /** Or this multiple of the need that the consumer has first named, because a forecast sees neither decompression nor the JVM. */
-    private static final int FORECAST_FACTOR = 2;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(7);
@@ -30,27 +28,26 @@ public final class MemoryClaim {
     private final Cache cache;
     private final Clock clock;
     private final long leastBytes;
+    private final long boundBytes;
     private final long ownBytes;
     private final Set<Long> keys;
     private final long previousBytes;
-    private final long guessedBytesMax;
     /** 0 until the first step, because the failed attempt may still hold its memory. */
     private long bytes;
     private boolean last;
     private long leastMissingBytes = Long.MAX_VALUE;
     private long progressNanos;
 
-    MemoryClaim(MemoryBudget budget, Cache cache, Clock clock, long leastBytes, long ownBytes, Set<Long> keys,
+    MemoryClaim(MemoryBudget budget, Cache cache, Clock clock, long leastBytes, long boundBytes, long ownBytes, Set<Long> keys,
             @Nullable MemoryClaim previous) {
         this.budget = budget;
         this.cache = cache;
         this.clock = clock;
         this.leastBytes = leastBytes;
+        this.boundBytes = boundBytes;
         this.ownBytes = ownBytes;
         this.keys = keys;
         previousBytes = previous == null ? 0 : previous.bytes;
-        guessedBytesMax = previous == null ? Math.max(budget.limit().bytes() / GUESSED_SHARE, FORECAST_FACTOR * leastBytes)
-                : previous.guessedBytesMax;
     }
 
     /** Takes a step. Returns the nanoseconds until the next one, or {@link #ENDED}. The caller holds no lock of a slot. */
@@ -74,7 +71,8 @@ public final class MemoryClaim {
             return false;
         }
         long roomBytes = budget.roomBytes();
-        long mostBytes = Math.min(roomBytes + cache.releasableBytes(), Math.max(leastBytes + budget.limit().keptBytes(), guessedBytesMax));
+        long guessedBytes = Math.max(boundBytes, budget.limit().bytes() / GUESSED_SHARE);
+        long mostBytes = Math.min(roomBytes + cache.releasableBytes(), Math.max(leastBytes + budget.limit().keptBytes(), guessedBytes));
         long wantedBytes = Math.max(leastBytes, Math.max(roomBytes, previousBytes) / 4 * 5) + budget.limit().keptBytes();
         last = wantedBytes >= mostBytes;
         if (leastBytes > mostBytes) {

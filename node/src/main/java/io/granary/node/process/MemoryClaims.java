@@ -66,18 +66,19 @@ public final class MemoryClaims {
      * Returns a claim, which the caller advances until it has ended; null if the consumer has to be refused.
      *
      * @param bytes the least amount of free memory that the consumer needs
+     * @param boundBytes what the sizes of its keys could make it need
      * @param ownBytes the client buffers that it already holds
      * @param keys the hashes of the keys that it uses
      * @param previous the claim before its last attempt, if any
      */
-    public @Nullable MemoryClaim open(long bytes, long ownBytes, Set<Long> keys, @Nullable MemoryClaim previous) {
+    public @Nullable MemoryClaim open(long bytes, long boundBytes, long ownBytes, Set<Long> keys, @Nullable MemoryClaim previous) {
         Cache from = cache();
         if (from == null || (previous != null && previous.isLast())) {
             budget.report().noteRefusal();
             return null;
         }
         open.incrementAndGet();
-        return new MemoryClaim(budget, from, clock, bytes, ownBytes, keys, previous);
+        return new MemoryClaim(budget, from, clock, bytes, boundBytes, ownBytes, keys, previous);
     }
 
     /**

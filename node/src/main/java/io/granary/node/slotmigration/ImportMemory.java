@@ -60,7 +60,7 @@ final class ImportMemory implements AutoCloseable {
             return Grant.NOW;
         }
         if (claim == null) {
-            claim = budget.claims().open(bytes, 0, Set.of(), ended);
+            claim = budget.claims().open(bytes, 0, 0, Set.of(), ended);
         }
         return claim == null ? Grant.NEVER : Grant.LATER;
     }

@@ -7,7 +7,6 @@ import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.roster.TableMemory;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -95,7 +94,7 @@ final class Broadcasts {
         if (matching.isEmpty() || sender == null) {
             return;
         }
-        byte[] name = key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE);
+        byte[] name = Invalidations.name(key, offset, length);
         synchronized (untold) {
             for (byte[] prefix : matching) {
                 untold.computeIfAbsent(prefix, _ -> new PrefixChanges()).add(name, author);

@@ -1,5 +1,7 @@
 package io.granary.node.tracking;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,7 +15,7 @@ final class Invalidations {
     /** Invalidates all keys. */
     static final List<byte[]> ALL = List.of(new byte[0]);
 
-    private static final long BYTES_MAX = 1 << 20;
+    static final long BYTES_MAX = 1 << 20;
 
     /** The approximate memory of a key on the heap, in bytes, beside its name. */
     private static final int KEY_BYTES = 80;
@@ -29,6 +31,11 @@ final class Invalidations {
     Invalidations(AtomicLong sum, long sumMax) {
         this.sum = sum;
         this.sumMax = sumMax;
+    }
+
+    /** Copies the name of a key, but no more of it than turns its message into {@link #ALL}. */
+    static byte[] name(MemorySegment key, long offset, int length) {
+        return key.asSlice(offset, Math.min(length, BYTES_MAX)).toArray(ValueLayout.JAVA_BYTE);
     }
 
     /** Adds the keys of one message, or {@link #ALL}. Returns whether no message was waiting before. From any thread. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class PrefixChanges {
 
     /** The highest memory for the names of changed keys. Beyond it the clients are told to drop all keys. */
-    private static final long BYTES_MAX = 1 << 20;
+    private static final long BYTES_MAX = Invalidations.BYTES_MAX;
 
     /** The approximate memory of a key on the heap, in bytes, beside its name. */
     private static final int KEY_BYTES = 80;

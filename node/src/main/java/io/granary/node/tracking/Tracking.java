@@ -11,7 +11,6 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -138,7 +137,7 @@ public final class Tracking implements KeyEventListener {
         noteChange(length);
         if (yields || !add(call.store().slot(), bytes, offset, length, client)) {
             // There is no memory to record this read, so the client would not learn of a change. It is told to drop the key at once.
-            client.tell(List.of(bytes.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)));
+            client.tell(List.of(Invalidations.name(bytes, offset, length)));
         }
     }
 
@@ -200,7 +199,7 @@ public final class Tracking implements KeyEventListener {
         }
         long[] readers = table.remove(store.slot(), key, offset, length);
         if (readers.length > 0) {
-            tell(readers, List.of(key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)), author(event));
+            tell(readers, List.of(Invalidations.name(key, offset, length)), author(event));
         }
         if (broadcasts.size() > 0) {
             broadcasts.changed(key, offset, length, author(event));

@@ -152,7 +152,7 @@ final class TrackingTable {
         while (drawn[0] == SlotStore.NONE) {
             store.table().sample(random, 1, false, record -> drawn[0] = record);
         }
-        byte[] key = store.key(drawn[0]);
+        byte[] key = Invalidations.name(store.memory(), store.keyOffset(drawn[0]), store.keyLength(drawn[0]));
         told.accept(key, remove(store, drawn[0], store.hash(drawn[0])));
     }
 

@@ -52,7 +52,7 @@ final class SmallHeapTest {
 
     @BeforeAll
     void start(@TempDir Path folder, @TempDir Path ofCluster) throws IOException {
-        node = new SmallHeapNode(folder);
+        node = new SmallHeapNode(folder, "--enable-debug-command", "local");
         cluster = new SmallHeapNode(ofCluster, "--cluster-enabled", "yes");
         node.awaitStart();
         cluster.awaitStart();
@@ -217,6 +217,30 @@ final class SmallHeapTest {
                 assertThat(error(client, words(command, each(5, _ -> large)))).as(command).startsWith("ERR the arguments");
             }
             assertThat(error(client, "FT.INFO", text(MB + 1))).startsWith("ERR an argument of a search has more than");
+        }
+    }
+
+    /** KEY stands for a text of 60 MB, and WORD for one of 15 MB. Each request may fail, but the node has to answer the last one. */
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "HSETEX KEY PX 1 FIELDS 1 f v",
+        "JSON.SET long $ 0.KEY",
+        "JSON.SET long $ {}; JSON.MERGE long $ {\"KEY\":1}",
+        "JSON.GET long INDENT WORD NEWLINE WORD SPACE WORD",
+        "CLIENT TRACKING ON BCAST; SET KEY v; DEL KEY",
+        "HSET long KEY 1; FT.SUGGET long 1",
+        "FT.SUGADD long s 1 PAYLOAD WORD; FT.SUGGET long WORD",
+        "DEBUG SET-ACTIVE-EXPIRE 0; SET KEY v PX 1; DEBUG SLEEP 0.01; KEYS *; DEBUG SET-ACTIVE-EXPIRE 1"})
+    void longNamesAndArgumentsDoNotFillTheHeap(String requests) {
+        try (Connection client = node.connect()) {
+            String keys = reply(client, "DBSIZE").text();
+            for (String request : requests.split("; ", -1)) {
+                client.ask(Stream.of(words(request))
+                        .map(word -> word.contains("KEYS") ? word : word.replace("KEY", "1".repeat(60 * MB)))
+                        .map(word -> word.replace("WORD", "1".repeat(15 * MB))).toArray(String[]::new));
+            }
+            reply(client, "DEL", "long");
+            await().pollInSameThread().until(() -> reply(client, "DBSIZE").text().equals(keys));
         }
     }
 

@@ -35,8 +35,9 @@ public final class Glob {
     private final byte[] pattern;
     private final boolean ignoreCase;
 
+    /** @param pattern must not change afterwards */
     public Glob(byte[] pattern, boolean ignoreCase) {
-        this.pattern = pattern.clone();
+        this.pattern = pattern;
         this.ignoreCase = ignoreCase;
     }
 

@@ -31,6 +31,13 @@ public final class HeapRoom {
         }
     }
 
+    /** As {@link #require}, for a copy that is rarely long. */
+    public static void requireIfLong(long bytes) {
+        if (bytes > SMALL_BYTES) {
+            require(bytes);
+        }
+    }
+
     /** Whether an error says that the heap is full at the moment. Such an error says nothing about the request or the data. */
     public static boolean isFull(CommandException error) {
         return error.text().equals(FULL.text()) || error.text().equals(Errors.BEYOND_LIMIT.text());

@@ -3,6 +3,7 @@ package io.granary.slots.keys;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Glob;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
@@ -111,7 +112,7 @@ final class KeyFilter implements StoreVisitor {
         }
         if (call.hasExpired(store, record)) {
             if (!call.settings().keepExpired() && expired.size() < EXPIRED_MAX) {
-                expired.add(new Expired(store, store.key(record), store.hash(record)));
+                expired.add(new Expired(store, copyOfKey(store, record), store.hash(record)));
             }
             return;
         }
@@ -119,12 +120,17 @@ final class KeyFilter implements StoreVisitor {
                 && !isHidden(store, record)) {
             if (choice != null) {
                 found++;
-                chosen = choice.nextLong(found) == 0 ? store.key(record) : chosen;
+                chosen = choice.nextLong(found) == 0 ? copyOfKey(store, record) : chosen;
                 return;
             }
             call.reply().bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
             replied++;
         }
+    }
+
+    private static byte[] copyOfKey(SlotStore store, long record) {
+        HeapRoom.requireIfLong(store.keyLength(record));
+        return store.key(record);
     }
 
     private static boolean isHidden(SlotStore store, long record) {

@@ -15,6 +15,7 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.Trees;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,8 +216,9 @@ public final class ExpiredElements {
         int before = removed;
         boolean named = keyspace.events().fieldsWanted() && ValueType.of(store.type(value.record())) == ValueType.HASH;
         Removal removal = Removal.of(ValueType.of(store.type(value.record())));
-        byte[] name = store.key(value.record());
-        MemorySegment key = Layouts.nativeCopy(name);
+        int keyLength = store.keyLength(value.record());
+        MemorySegment key = Arena.ofAuto().allocateFrom(Layouts.BYTE, store.memory(), Layouts.BYTE, store.keyOffset(value.record()),
+                keyLength);
         try {
             value.expire(nowMs, ELEMENTS_UNDER_ONE_LOCK - removed, element -> {
                 removed++;
@@ -225,7 +227,7 @@ public final class ExpiredElements {
                 }
                 if (log.active()) {
                     // one request for each element, because several requests in one piece would become a transaction
-                    log.append(effects.request(store.database(), 3).arg(removal.command).argCopy(key, 0, name.length)
+                    log.append(effects.request(store.database(), 3).arg(removal.command).argCopy(key, 0, keyLength)
                             .argCopy(element.bytes(), element.offset(), element.length()).slot(store.slot()));
                     effects.clear();
                 }
@@ -238,7 +240,7 @@ public final class ExpiredElements {
         }
         if (removed > before) {
             removedInGroup += MemoryGroups.covers(group, store, value.record()) ? removed - before : 0;
-            tell(store, value, removal.event, key, name.length, fields.take());
+            tell(store, value, removal.event, key, keyLength, fields.take());
         }
     }
 

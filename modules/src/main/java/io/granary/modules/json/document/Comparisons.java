@@ -43,7 +43,7 @@ public final class Comparisons {
         long end = one.end(at);
         for (long name = one.first(at); name < end; ) {
             long value = one.end(name);
-            long member = other.member(otherAt, one.textBytes(name));
+            long member = other.member(otherAt, one, name);
             if (member < 0 || !areEqual(one, value, other, other.end(member))) {
                 return false;
             }

@@ -4,6 +4,7 @@ import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.ByteTree;
@@ -305,6 +306,20 @@ public final class Document {
                 return at;
             }
             at = end(value);
+        }
+        return -1;
+    }
+
+    /** As the method above, for a name in a document. A long one is not copied to the heap. */
+    public long member(long object, Document other, long name) {
+        if (other.textLength(name) <= HeapRoom.SHORT_REQUEST_BYTES) {
+            return member(object, other.textBytes(name));
+        }
+        long end = end(object);
+        for (long at = first(object); at < end; at = end(end(at))) {
+            if (compareText(at, other, name) == 0) {
+                return at;
+            }
         }
         return -1;
     }

@@ -3,6 +3,7 @@ package io.granary.modules.json.document;
 import static io.granary.slots.memory.Layouts.BYTE;
 
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -328,6 +329,8 @@ public final class TextParser {
 
     /** As {@link #decimal}, for an unusual number: one with many digits or an exponent. */
     private void binary(long first) {
+        // the bytes, a string, and the digits in the parser
+        HeapRoom.requireIfLong(4 * (at - first));
         byte[] bytes = text.asSlice(first, at - first).toArray(BYTE);
         double value = Double.parseDouble(new String(bytes, StandardCharsets.US_ASCII));
         if (Double.isInfinite(value)) {

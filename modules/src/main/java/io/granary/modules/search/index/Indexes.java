@@ -218,6 +218,10 @@ public final class Indexes implements KeyFollower {
     @Override
     public void evicted(MemorySegment key, long offset, int length) {
         expectEvictions();
+        if (length > Index.KEY_BYTES_MAX) {
+            takeLatest(null);
+            return;
+        }
         String name = IndexedKeys.name(key, offset, length);
         takeLatest(name);
         if (changes.contains(name) || replacement.isRunning()) {

@@ -1,6 +1,7 @@
 package io.granary.modules.search.suggestion;
 
 import io.granary.resp.DoubleText;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.packed.DoubleParser;
 import io.granary.slots.packed.PackedElement;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 record Suggestion(byte[] text, double score, byte @Nullable [] payload) {
 
     private static final char SEPARATOR = ' ';
+    /** The bytes of a text, and strings with up to two bytes for a character. */
+    private static final int COPIES = 5;
 
     /** The value of the field. */
     static byte[] value(double score, byte @Nullable [] payload) {
@@ -39,6 +42,12 @@ record Suggestion(byte[] text, double score, byte @Nullable [] payload) {
     }
 
     private static String text(PackedElement value) {
+        requireHeap(value.length());
         return new String(value.toArray(), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Throws the error for the client unless the heap has room for the copies of a text. */
+    static void requireHeap(long textBytes) {
+        HeapRoom.requireIfLong(COPIES * textBytes);
     }
 }

@@ -68,6 +68,7 @@ public final class SuggestionCommands {
                 throw Errors.SYNTAX;
             }
         }
+        Suggestion.requireHeap(payload == 0 ? 0 : request.length(payload));
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
         byte[] earlier = null;
         if (LiveFields.findToSet(call, hash, 2)) {
@@ -136,6 +137,7 @@ public final class SuggestionCommands {
             call.reply().array(0);
             return;
         }
+        Suggestion.requireHeap(call.request().length(2));
         List<Suggestion> found = new SuggestionSearch(call.request().toBytes(2), fuzzy, wanted).in(hash.cursor());
         call.reply().array(found.size() * (1L + (withScores ? 1 : 0) + (withPayloads ? 1 : 0)));
         for (Suggestion each : found) {

@@ -37,6 +37,7 @@ final class SuggestionSearch {
     List<Suggestion> in(HashCursor fields) {
         PriorityQueue<Suggestion> best = new PriorityQueue<>(BEST_FIRST.reversed());
         while (fields.next()) {
+            Suggestion.requireHeap(fields.field().length());
             byte[] text = fields.field().toArray();
             String candidate = folded(text);
             int errors = errors(candidate);

@@ -51,7 +51,7 @@ final class ClusterSearch implements ClusterIndexes {
     /** How long a client waits for a change of the definitions. */
     private static final long CHANGE_TIMEOUT_MS = 30_000;
 
-    /** No valid request is longer: its name, its query, its options and their headers have up to 1 MB each. */
+    /** The name of the index, the query and the options may have 1 MB each. The rest is for the headers of the arguments. */
     private static final long REQUEST_BYTES_MAX = 4 << 20;
 
     /** These wait for a new index, however long it reads the keys. Each request to the shards has a timeout of its own. */

@@ -1,0 +1,52 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.transaction.CommandQueue;
+import io.granary.resp.Request;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+
+/** The keys of a unit that is about to wait for memory. The eviction spares them, and their size bounds what it frees for the unit. */
+final class UnitKeys {
+
+    private static final int COUNT_MAX = 1024;
+
+    private final Keyspace keyspace;
+    private final int database;
+    private final Set<Long> hashes = new HashSet<>();
+    private long bytes;
+
+    UnitKeys(NodeCall call, DispatchServices services) {
+        keyspace = services.keyspace();
+        database = call.caller().database();
+        CommandQueue.Visitor<NodeCall> collector = (command, request) -> command.keys(request, (key, _) -> add(request, key));
+        if (call.caller().transaction().open()) {
+            call.caller().transaction().queue().forEach(services.table(), new Request(), collector);
+        } else {
+            collector.visit(Objects.requireNonNull(services.table().find(call.request())), call.request());
+        }
+    }
+
+    private void add(Request request, int key) {
+        if (hashes.size() >= COUNT_MAX || !hashes.add(keyspace.hash(request.bytes(), request.offset(key), request.length(key)))) {
+            return;
+        }
+        int slot = keyspace.numbers().slotOf(database, request.bytes(), request.offset(key), request.length(key));
+        SlotStore store = keyspace.lock(slot).heldByCurrentThread() ? keyspace.storeIfPresent(database, slot) : null;
+        if (store != null) {
+            long record = store.find(request.bytes(), request.offset(key), request.length(key));
+            bytes += record == SlotStore.NONE ? 0 : store.plainMemoryUsage(record);
+        }
+    }
+
+    Set<Long> hashes() {
+        return hashes;
+    }
+
+    /** The most memory that a command needs for these keys. */
+    long needBytesMax() {
+        return Forecast.EXPANSION_MAX * bytes;
+    }
+}
