@@ -30,7 +30,7 @@ public final class ActiveDefrag {
     /** How often the node tries again to free slabs whose cells could not move. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Both thresholds are so many times lower shortly before the memory limit makes the node refuse requests. */
+    /** The thresholds are so many times lower shortly before the memory limit makes the node refuse requests. */
     private static final int URGENCY = 3;
 
     private final Keyspace keyspace;
@@ -159,8 +159,10 @@ public final class ActiveDefrag {
             compaction.retry();
         }
         boolean nearReserve = condition.budget().knownRoomBytes() < condition.budget().limit().stepBytes();
-        long baseBytes = Math.max(1, keyspace.usedMemory() / (nearReserve ? URGENCY : 1));
-        long tolerated = enabled.value() ? Math.max(ignoredBytes.value(), baseBytes / 100 * lowerPercent.value()) : Long.MAX_VALUE;
+        int urgency = nearReserve ? URGENCY : 1;
+        long baseBytes = Math.max(1, keyspace.usedMemory() / urgency);
+        long tolerated = !enabled.value() ? Long.MAX_VALUE
+                : Math.max(ignoredBytes.value() / urgency, baseBytes / 100 * lowerPercent.value());
         if (!mayWork() || !compaction.work(tolerated, visitsMax.value(), () -> clock.nanos() - nowNanos >= sliceNanos)) {
             endedNanos.addAndGet(currentNanos());
             effort = 0;

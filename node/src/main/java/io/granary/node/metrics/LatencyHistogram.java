@@ -9,8 +9,7 @@ import java.util.List;
  *
  * <p>Every doubling of the duration has {@value #STEPS} counters of equal width, and short durations have one counter for each
  * nanosecond. These are the counters of an HdrHistogram with two significant digits, which Redis uses, so percentiles are rounded
- * as in Redis. The counters reach as far as the longest duration so far: they take 12 KB for 100 microseconds, and 24 KB for a
- * second.
+ * as in Redis. The counters up to a second would take 24 KB for each command and event loop, so they are allocated in small pages.
  *
  * <p>Not thread-safe.
  */
@@ -23,8 +22,11 @@ public final class LatencyHistogram {
     private static final double NANOS_PER_MICRO = 1000;
     /** The upper end of the first bucket of LATENCY HISTOGRAM; each of the others ends at twice the one before. */
     private static final long FIRST_BUCKET_NANOS = 1024;
+    private static final int PAGE_BITS = 4;
+    private static final int PAGE_COUNTERS = 1 << PAGE_BITS;
+    private static final long[] EMPTY = {};
 
-    private long[] counts = new long[0];
+    private long[][] pages = {};
 
     /**
      * A bucket of LATENCY HISTOGRAM that is not empty.
@@ -37,10 +39,7 @@ public final class LatencyHistogram {
     /** Counts a duration. */
     void record(long nanos) {
         int index = index(nanos);
-        if (index >= counts.length) {
-            extendTo(index);
-        }
-        counts[index]++;
+        page(index >> PAGE_BITS)[index & (PAGE_COUNTERS - 1)]++;
     }
 
     private static int index(long nanos) {
@@ -64,30 +63,36 @@ public final class LatencyHistogram {
         return least(index + 1) - 1;
     }
 
-    private void extendTo(int index) {
-        counts = Arrays.copyOf(counts, ((index >> STEP_BITS) + 1) << STEP_BITS);
+    private long[] page(int number) {
+        if (number >= pages.length) {
+            int before = pages.length;
+            pages = Arrays.copyOf(pages, number + 1);
+            Arrays.fill(pages, before, pages.length, EMPTY);
+        }
+        if (pages[number].length == 0) {
+            pages[number] = new long[PAGE_COUNTERS];
+        }
+        return pages[number];
     }
 
     /** Adds the counts of another histogram. */
     void add(LatencyHistogram other) {
-        long[] part = other.counts;
-        if (counts.length == 0) {
-            counts = part.clone();
-            return;
-        }
-        if (part.length > counts.length) {
-            extendTo(part.length - 1);
-        }
-        for (int i = 0; i < part.length; i++) {
-            counts[i] += part[i];
+        for (int number = other.pages.length - 1; number >= 0; number--) {
+            long[] part = other.pages[number];
+            long[] sums = part.length == 0 ? part : page(number);
+            for (int i = 0; i < part.length; i++) {
+                sums[i] += part[i];
+            }
         }
     }
 
     /** How many durations were counted. */
     public long count() {
         long sum = 0;
-        for (long count : counts) {
-            sum += count;
+        for (long[] page : pages) {
+            for (long count : page) {
+                sum += count;
+            }
         }
         return sum;
     }
@@ -101,10 +106,14 @@ public final class LatencyHistogram {
     public double microsAt(double percentile, long count) {
         long wanted = Math.max(1, (long) (count * Math.min(percentile, 100) / 100 + 0.5));
         long seen = 0;
-        for (int i = 0; i < counts.length; i++) {
-            seen += counts[i];
-            if (seen >= wanted) {
-                return (percentile == 0 ? least(i) : most(i)) / NANOS_PER_MICRO;
+        for (int number = 0; number < pages.length; number++) {
+            long[] page = pages[number];
+            for (int i = 0; i < page.length; i++) {
+                seen += page[i];
+                if (seen >= wanted) {
+                    int index = (number << PAGE_BITS) + i;
+                    return (percentile == 0 ? least(index) : most(index)) / NANOS_PER_MICRO;
+                }
             }
         }
         return 0;
@@ -116,8 +125,9 @@ public final class LatencyHistogram {
         long seen = 0;
         long told = 0;
         int end = index(FIRST_BUCKET_NANOS);
-        for (int i = 0; i < counts.length || seen > told; i++) {
-            seen += i < counts.length ? counts[i] : 0;
+        for (int i = 0; i >> PAGE_BITS < pages.length || seen > told; i++) {
+            long[] page = i >> PAGE_BITS < pages.length ? pages[i >> PAGE_BITS] : EMPTY;
+            seen += page.length == 0 ? 0 : page[i & (PAGE_COUNTERS - 1)];
             if (i == end) {
                 if (seen > told) {
                     buckets.add(new Bucket((long) (most(i) / NANOS_PER_MICRO), seen));
