@@ -105,6 +105,16 @@ class FullCacheTest {
     }
 
     @Simulated
+    void anEndlessReplyOfAScriptWithALargeKeyDoesNotEmptyTheCache() throws IOException {
+        fillAboveLargeValue();
+        long before = Long.parseLong(client.ask("DBSIZE").text());
+
+        String script = "local t, s = {}, string.rep('x', 1e5) for i = 1, 1e4 do t[i] = s end return t";
+        assertThat(client.ask("EVAL_RO", script, "1", "large").isError()).isTrue();
+        assertThat(Long.parseLong(client.ask("DBSIZE").text())).isGreaterThan(before / 4);
+    }
+
+    @Simulated
     void aLargeRequestEvictsKeysAndTheDataGrowAgain() throws IOException {
         start("--activedefrag", "no");
         fill();

@@ -142,7 +142,7 @@ public final class UnitMemory extends AllocationGate {
         if (reservedBytes > 0) {
             budget.reserve(-reservedBytes);
         }
-        if (!startsOver && !call.isOfWokenClient() && call.caller() instanceof ClientSession client) {
+        if (!startsOver && !call.isOfWokenClient() && call.caller() instanceof ClientSession client && !client.trusted()) {
             client.suspension().forgetClaim();
         }
         dirty = false;

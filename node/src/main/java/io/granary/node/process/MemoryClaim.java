@@ -18,8 +18,10 @@ public final class MemoryClaim {
     /** The result of {@link #advance} when the consumer should try again. */
     public static final long ENDED = -1;
 
-    /** A need that its keys do not explain gets at most this part of the limit. A runaway script would otherwise empty the cache. */
+    /** A need of unknown size gets at most this part of the limit. A runaway script would otherwise empty the cache. */
     private static final int GUESSED_SHARE = 4;
+    /** The same, as far as the sizes of its keys explain the need. */
+    private static final int EXPLAINED_SHARE = 2;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(7);
@@ -71,7 +73,8 @@ public final class MemoryClaim {
             return false;
         }
         long roomBytes = budget.roomBytes();
-        long guessedBytes = Math.max(boundBytes, budget.limit().bytes() / GUESSED_SHARE);
+        long limitBytes = budget.limit().bytes();
+        long guessedBytes = Math.clamp(boundBytes, limitBytes / GUESSED_SHARE, limitBytes / EXPLAINED_SHARE);
         long mostBytes = Math.min(roomBytes + cache.releasableBytes(), Math.max(leastBytes + budget.limit().keptBytes(), guessedBytes));
         long wantedBytes = Math.max(leastBytes, Math.max(roomBytes, previousBytes) / 4 * 5) + budget.limit().keptBytes();
         last = wantedBytes >= mostBytes;

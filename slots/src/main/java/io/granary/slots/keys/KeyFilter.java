@@ -30,6 +30,8 @@ final class KeyFilter implements StoreVisitor {
 
     /** The maximum number of expired keys that are remembered at once. Later commands find the remaining ones again. */
     private static final int EXPIRED_MAX = 1000;
+    /** An expired key with a longer name is left to active expiry. */
+    private static final int EXPIRED_NAME_BYTES_MAX = 4096;
     /** Only this many bytes of a longer key are compared with the pattern. */
     private static final int COMPARED_BYTES_MAX = Request.COPY_BYTES_MAX;
 
@@ -111,8 +113,8 @@ final class KeyFilter implements StoreVisitor {
             return;
         }
         if (call.hasExpired(store, record)) {
-            if (!call.settings().keepExpired() && expired.size() < EXPIRED_MAX) {
-                expired.add(new Expired(store, copyOfKey(store, record), store.hash(record)));
+            if (!call.settings().keepExpired() && expired.size() < EXPIRED_MAX && store.keyLength(record) <= EXPIRED_NAME_BYTES_MAX) {
+                expired.add(new Expired(store, store.key(record), store.hash(record)));
             }
             return;
         }

@@ -3,7 +3,6 @@ package io.granary.modules.json.document;
 import static io.granary.slots.memory.Layouts.BYTE;
 
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.HeapRoom;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TextParser {
 
+    /** Java parses a number from several copies on the heap. */
+    private static final int NUMBER_BYTES_MAX = 1 << 20;
     private static final CommandException NOT_UTF_8 = new CommandException("Couldn't parse as UTF-8 string");
     private static final byte[] MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
     private static final int END = -1;
@@ -329,8 +330,9 @@ public final class TextParser {
 
     /** As {@link #decimal}, for an unusual number: one with many digits or an exponent. */
     private void binary(long first) {
-        // the bytes, a string, and the digits in the parser
-        HeapRoom.requireIfLong(4 * (at - first));
+        if (at - first > NUMBER_BYTES_MAX) {
+            throw error("number is too long");
+        }
         byte[] bytes = text.asSlice(first, at - first).toArray(BYTE);
         double value = Double.parseDouble(new String(bytes, StandardCharsets.US_ASCII));
         if (Double.isInfinite(value)) {
