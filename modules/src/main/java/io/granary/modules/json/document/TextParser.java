@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TextParser {
 
-    /** Java parses a number from several copies on the heap. */
-    private static final int NUMBER_BYTES_MAX = 1 << 20;
     private static final CommandException NOT_UTF_8 = new CommandException("Couldn't parse as UTF-8 string");
     private static final byte[] MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
     private static final int END = -1;
@@ -330,11 +328,9 @@ public final class TextParser {
 
     /** As {@link #decimal}, for an unusual number: one with many digits or an exponent. */
     private void binary(long first) {
-        if (at - first > NUMBER_BYTES_MAX) {
-            throw error("number is too long");
-        }
-        byte[] bytes = text.asSlice(first, at - first).toArray(BYTE);
-        double value = Double.parseDouble(new String(bytes, StandardCharsets.US_ASCII));
+        MemorySegment number = text.asSlice(first, at - first);
+        double value = number.byteSize() > LongNumber.DIGITS_MAX ? LongNumber.parse(number)
+                : Double.parseDouble(new String(number.toArray(BYTE), StandardCharsets.US_ASCII));
         if (Double.isInfinite(value)) {
             throw error("number out of range");
         }
