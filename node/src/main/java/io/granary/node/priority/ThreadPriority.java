@@ -1,11 +1,14 @@
 package io.granary.node.priority;
 
+import java.io.File;
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
 import java.util.concurrent.ThreadFactory;
 
 /**
@@ -30,12 +33,15 @@ public enum ThreadPriority {
     /** Works for seconds with a fair share: snapshots, loading, slot migrations, TLS handshakes. */
     BATCH(Calls.SCHED_BATCH, 0),
 
-    /** Does work that the node serves without, such as the JIT warm-up. It gets a quarter of a contended core. */
+    /** Does work that the node serves without, such as the JIT warm-up and C2. It gets a quarter of a contended core. */
     BACKGROUND(Calls.SCHED_BATCH, 5);
 
     /** For how long any of them may have a core at a time, where others want it: the shortest that Linux grants. */
     private static final long SLICE_NANOS = 100_000;
     private static final int NICE_MOST = 19;
+
+    /** As the thread ID of a system call. */
+    private static final long CALLING_THREAD = 0;
 
     // struct sched_attr, in its first version
     private static final int ATTRIBUTES_BYTES = 48;
@@ -58,13 +64,34 @@ public enum ThreadPriority {
 
     /** Gives this priority to the thread that calls, once. */
     public void take() {
+        give(CALLING_THREAD);
+    }
+
+    /** Gives this priority to the present threads of the process whose names begin with the prefix, including the JVM's own threads. */
+    public void giveToThreads(String namePrefix) {
+        File[] threads = new File("/proc/self/task").listFiles();
+        if (threads == null) {
+            return;
+        }
+        for (File thread : threads) {
+            try {
+                if (Files.readString(thread.toPath().resolve("comm")).startsWith(namePrefix)) {
+                    give(Long.parseLong(thread.getName()));
+                }
+            } catch (IOException _) {
+                // the thread has ended
+            }
+        }
+    }
+
+    private void give(long threadId) {
         Calls calls = Calls.THIS_SYSTEM;
         if (calls == null) {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment attributes = arena.allocate(ATTRIBUTES_BYTES, Long.BYTES);
-            if (!calls.read(attributes) || attributes.get(ValueLayout.JAVA_INT, POLICY_AT) != Calls.SCHED_OTHER) {
+            if (!calls.read(threadId, attributes) || attributes.get(ValueLayout.JAVA_INT, POLICY_AT) != Calls.SCHED_OTHER) {
                 return;   // who started this process has chosen for it
             }
             int nice = attributes.get(ValueLayout.JAVA_INT, NICE_AT);
@@ -72,7 +99,7 @@ public enum ThreadPriority {
             attributes.set(ValueLayout.JAVA_LONG, FLAGS_AT, 0);
             attributes.set(ValueLayout.JAVA_INT, NICE_AT, Math.min(NICE_MOST, nice + behind));
             attributes.set(ValueLayout.JAVA_LONG, SLICE_AT, SLICE_NANOS);
-            calls.write(attributes);
+            calls.write(threadId, attributes);
         }
     }
 
@@ -114,17 +141,17 @@ public enum ThreadPriority {
                     FunctionDescriptor.of(word, word, word, word, integer, integer, word));
         }
 
-        private boolean read(MemorySegment attributes) {
-            return call(read, attributes, ATTRIBUTES_BYTES);
+        private boolean read(long threadId, MemorySegment attributes) {
+            return call(read, threadId, attributes, ATTRIBUTES_BYTES);
         }
 
-        private void write(MemorySegment attributes) {
-            call(write, attributes, 0);
+        private void write(long threadId, MemorySegment attributes) {
+            call(write, threadId, attributes, 0);
         }
 
-        private boolean call(long number, MemorySegment attributes, int last) {
+        private boolean call(long number, long threadId, MemorySegment attributes, int last) {
             try {
-                return (long) syscall.invokeExact(number, 0L, attributes.address(), last, 0, 0L) == 0;
+                return (long) syscall.invokeExact(number, threadId, attributes.address(), last, 0, 0L) == 0;
             } catch (Throwable failure) {
                 throw new IllegalStateException("a system call failed in an unknown way", failure);
             }

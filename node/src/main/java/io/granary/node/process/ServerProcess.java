@@ -8,6 +8,7 @@ import io.granary.node.config.ServerArguments;
 import io.granary.node.log.LibraryLogs;
 import io.granary.node.log.NettyLog;
 import io.granary.node.log.NodeLog;
+import io.granary.node.priority.ThreadPriority;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import java.io.IOException;
@@ -130,6 +131,8 @@ public final class ServerProcess {
             return FAILED;
         }
         announce(configuration, log);
+        // With a fair share, the two compilers would leave the event loop of a new node only a third of its core.
+        ThreadPriority.BACKGROUND.giveToThreads("C2 Compiler");
         manager.ready();
         boolean orderly = awaitEnd(server, log);
         manager.stopping();

@@ -26,6 +26,20 @@ class ThreadPriorityTest {
     }
 
     @Test
+    void aPriorityIsGivenOnlyToTheThreadsWithTheName() throws Exception {
+        Scheduling own = ofAPlainThread();
+        ExecutorService named = Executors.newSingleThreadExecutor(Thread.ofPlatform().name("compiler of tests").factory());
+        ExecutorService other = Executors.newSingleThreadExecutor(Thread.ofPlatform().name("other compiler").factory());
+        named.submit(() -> { }).get();
+        other.submit(() -> { }).get();
+
+        ThreadPriority.BACKGROUND.giveToThreads("compiler of");
+
+        assertThat(on(named)).isEqualTo(new Scheduling(Math.min(19, own.nice() + 5), Scheduling.SCHED_BATCH));
+        assertThat(on(other)).isEqualTo(own);
+    }
+
+    @Test
     void whatServesClientsKeepsItsShare() throws Exception {
         Scheduling own = ofAPlainThread();
 
