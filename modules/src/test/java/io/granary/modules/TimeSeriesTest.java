@@ -41,6 +41,7 @@ class TimeSeriesTest {
     }
 
     @Test
+    @Tag("system")
     void aSmallSeriesTakes450BytesWithItsIndexEntries() {
         int count = 1000;
         long empty = server.keyspace().usedMemory();
@@ -103,6 +104,7 @@ class TimeSeriesTest {
 
     /** Queries scan a database whose index is incomplete. */
     @Test
+    @Tag("system")
     void aSeriesThatIsMissingInItsIndexMakesTheIndexOfItsNextDatabaseIncomplete() {
         Heap ofKeys = server.keyspace().store(0, 0).heap();
         Heap ofIndex = ofKeys.memory().fixedHeap();

@@ -166,6 +166,7 @@ class DamagedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void aSaveFinishesAndNamesTheKeyThatItLeavesOut() {
         try (TestNode node = start(); Connection client = node.connect()) {
             ask(client, "MSET a 1 b 2 c 3");

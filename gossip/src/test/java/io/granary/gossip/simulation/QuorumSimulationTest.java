@@ -67,7 +67,7 @@ final class QuorumSimulationTest {
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
+    @Tag("system")
     void oneProcessMayEndWhileAReplicaTakesOver(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
@@ -105,7 +105,7 @@ final class QuorumSimulationTest {
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("either")
+    @Tag("system")
     void noShardStaysDownWhateverItHasLost(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));

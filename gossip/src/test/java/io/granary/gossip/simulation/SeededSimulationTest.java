@@ -27,6 +27,7 @@ final class SeededSimulationTest {
     }
 
     @Test
+    @Tag("system")
     void aSeedRepeatsItself() {
         Simulation one = mistreat(7);
         Simulation other = mistreat(7);

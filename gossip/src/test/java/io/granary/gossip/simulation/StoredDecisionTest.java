@@ -89,6 +89,7 @@ final class StoredDecisionTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void aGrantThatCannotBeStoredIsNotMade() {
         start(3);
         int slot = slotsOf(node(2)).getLast();

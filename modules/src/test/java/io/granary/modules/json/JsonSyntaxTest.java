@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,7 @@ class JsonSyntaxTest {
     }
 
     @Test
+    @Tag("system")
     void aTextThatIsCutOrHasAWrongCharacterMeansWhatItMeansForJackson() {
         String text = "{\"a\":[true,null,-12.5e+2,0.0,1e-200,-9223372036854775808,[]],\"s\":\"x\\b\\f\\n\\r\\t\\/\\u00e9\",\"o\":{}}";
         for (int at = 1; at < text.length(); at++) {

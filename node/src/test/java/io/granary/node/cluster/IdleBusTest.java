@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ final class IdleBusTest {
 
     /** A write during the rest of the lease is noticed by a tick, which then has to schedule the next one earlier. */
     @Simulated
+    @Tag("system")
     void theBusTicksNoFasterAfterEachRest() throws IOException {
         LateClock clock = new LateClock();
         CountedTicks replication = new CountedTicks();

@@ -31,6 +31,7 @@ class HitsPolicyTest {
     }
 
     @Simulated
+    @Tag("system")
     void aRestartFromAnRdbKeepsTheUses() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, GROUP)) {
             EmbeddedNode node = cluster.node(0);

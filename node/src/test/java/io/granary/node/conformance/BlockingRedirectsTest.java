@@ -7,6 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -117,6 +118,7 @@ class BlockingRedirectsTest {
     }
 
     @Test
+    @Tag("system")
     void aPrimaryThatHandsOverDisconnectsItsBlockedClients() {
         try (LiveServer primary = kind.startOwningAllSlots(AT_ONCE); LiveServer replica = kind.start("--cluster-enabled", "yes");
                 Connection one = primary.connect(); Connection two = replica.connect()) {

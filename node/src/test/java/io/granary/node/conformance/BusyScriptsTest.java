@@ -7,6 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -85,6 +86,7 @@ class BusyScriptsTest extends OnEitherServer {
     }
 
     @Test
+    @Tag("system")
     void aScriptThatHasWrittenRunsToItsEnd() {
         // it runs for two to three seconds, however fast the machine is: TIME advances in a busy script
         begin("EVAL", """

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -255,6 +256,7 @@ class ClientsTest extends OnEitherServer {
     }
 
     @Test
+    @Tag("system")
     void whoLeavesDuringAPauseIsForgotten() {
         try (Connection operator = Connection.raw(server)) {
             operator.cli("CLIENT", "PAUSE", "60000", "WRITE");
@@ -323,6 +325,7 @@ class ClientsTest extends OnEitherServer {
     }
 
     @Test
+    @Tag("system")
     void aCrowdThatIsRefusedDoesNotHinderThoseWhoAreServed() {
         try (Connection operator = server.connect()) {
             String before = operator.ask("CONFIG", "GET", "maxclients").items().getLast().text();

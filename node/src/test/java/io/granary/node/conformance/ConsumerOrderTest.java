@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -41,6 +42,7 @@ class ConsumerOrderTest extends WithWaitingClients {
     }
 
     @Test
+    @Tag("system")
     void aConsumerClaimsAnEntryAlsoIfThoseBeforeItHaveGone() {
         Connection alice = reads("alice", "CLAIM 500 STREAMS one >");
         Connection bob = reads("bob", "CLAIM 500 STREAMS one >");

@@ -6,6 +6,7 @@ import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.Transcript;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -59,6 +60,7 @@ class NodeTranscriptTest {
 
     @ParameterizedTest
     @MethodSource("ofStandalone")
+    @Tag("system")
     void aloneInAPipeline(Transcript transcript) {
         try (Connection connection = standalone.connect()) {
             transcript.playAtOnce(connection);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -37,6 +38,7 @@ class SlowSubscriberTest extends OnEitherServer {
     }
 
     @Test
+    @Tag("system")
     void theSoftLimitGivesASubscriberTime() {
         try (Connection publisher = server.connect(); Connection slow = Connection.raw(server.port(), 4096)) {
             publisher.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 100k 1");

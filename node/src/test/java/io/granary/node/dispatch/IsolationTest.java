@@ -108,6 +108,7 @@ class IsolationTest {
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
     @Tag("seeded")
+    @Tag("system")
     void moneyIsNeitherMadeNorLost(String clustered) throws Exception {
         long seed = Long.getLong("granary.seed", 1);
         String threads = "3";

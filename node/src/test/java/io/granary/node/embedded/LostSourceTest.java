@@ -112,6 +112,7 @@ final class LostSourceTest {
 
     /** After a failover, the target may hear of the new owner later than the client that begins the move. */
     @Simulated
+    @Tag("system")
     void anImportBeginsWhenTheTargetKnowsTheOwner() throws IOException {
         String id = "c".repeat(40);
         String slot = "4";

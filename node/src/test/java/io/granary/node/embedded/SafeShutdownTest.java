@@ -89,6 +89,7 @@ final class SafeShutdownTest {
     }
 
     @Simulated
+    @Tag("system")
     void theLowestPriorityExceptZeroComesFirst() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 3, "--cluster-preferred-zone", "near");
                 Connection never = Connection.to(cluster.node(1).port());

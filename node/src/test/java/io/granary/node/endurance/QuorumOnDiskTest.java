@@ -80,6 +80,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void theSettingsOfTheReplicaDecide() {
         replica.disk().syncMs(SYNC_MS);
         configure(primary, "appendfsync", "no");
@@ -149,6 +150,7 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void theTargetOfAMoveTakesTheSlotWhenItsReplicaHasTheKeysOnDisk() {
         JvmNode target = node(16000, 0);
         TrialDisk ofReplica = node(16000, 1).disk();

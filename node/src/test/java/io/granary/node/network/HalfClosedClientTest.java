@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,7 @@ class HalfClosedClientTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"auto", "nio"})
+    @Tag("system")
     void requestsThatWaitForTheEndOfAPauseStillRun(String transport) throws IOException {
         try (TestNode node = TestNode.start("--io-transport", transport)) {
             assertThat(exchange(node, "CLIENT PAUSE 300 WRITE\r\n")).isEqualTo("+OK\r\n");

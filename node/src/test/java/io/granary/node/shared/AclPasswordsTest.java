@@ -25,6 +25,7 @@ class AclPasswordsTest {
     private static final String APART = "shared-state-apart";
 
     @Test
+    @Tag("system")
     void aPasswordInAUserLineIsEnough(@TempDir Path folder) throws IOException {
         withNodes("--" + PLAIN, "--aclfile " + Files.writeString(folder.resolve("users.acl"), PLAIN), AclPasswordsTest::assertSharing);
     }

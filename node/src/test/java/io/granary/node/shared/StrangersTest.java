@@ -57,6 +57,7 @@ class StrangersTest {
     }
 
     @Test
+    @Tag("system")
     void aStrangerWithItsOwnDocumentCreatesNoUserAndLearnsNoPassword() throws IOException {
         SharedDocument document = SharedDocument.of(List.of(new SharedEntry(
                 SharedKind.USER.word(), "mallory", new Stamp(1L << 50, 1), List.of("on nopass sanitize-payload ~* &* +@all"))));

@@ -176,6 +176,7 @@ class SlotExportQueueTest {
     /** A record may end anywhere in a request and in a block. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void recordsAroundTheLimitsOfRequestsAndBlocksArriveWhole() throws StreamException {
         long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);

@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -137,6 +138,7 @@ class MoreStandaloneServersTest {
 
     /** The append-only file has a base with all databases, and commands behind it. The new primary has them from the log. */
     @Test
+    @Tag("system")
     void filesAndReplicasHaveTheKeysOfAllServers() {
         EmbeddedNode owner = owner(HOME_OF_SECOND);
         try (Connection second = Connection.raw(ports.get(1)); Connection operator = Connection.raw(owner.port())) {

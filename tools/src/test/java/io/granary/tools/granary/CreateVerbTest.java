@@ -49,6 +49,18 @@ class CreateVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(1, create(3, "--yes")).err()).contains("knows other nodes already; nothing was changed");
     }
 
+    @Test
+    void aNewClusterIsRebalancedWithItsKeys() throws IOException {
+        String keyOfSlot0 = "06S";
+        Run.expecting(0, create(3, "--yes"));
+        tell(0, "SET", keyOfSlot0, "value");
+
+        Run.expecting(0, "rebalance", cluster.node(0).address(), "--weight", cluster.node(0).address() + "=0", "--yes");
+
+        int owner = tell(1, "DBSIZE").equals("1") ? 1 : 2;
+        assertThat(tell(owner, "GET", keyOfSlot0)).isEqualTo("value");
+    }
+
     @Simulated
     @Tag("system")
     void oneOptionGivesAllNodesThePromise() throws IOException {

@@ -62,6 +62,7 @@ class DatabasesOfClusterTest {
 
     /** An interrupted move has left a key there, and a client has changed it since. */
     @Test
+    @Tag("system")
     void anotherValueOfTheTargetIsNotOverwrittenInAnyDatabase() throws IOException {
         EmbeddedNode source = cluster.node(0);
         EmbeddedNode target = cluster.node(1);

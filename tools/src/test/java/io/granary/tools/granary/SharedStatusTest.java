@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an operator sees who lets the nodes of an existing cluster share their users, functions and settings. */
@@ -19,6 +20,7 @@ class SharedStatusTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void statusNamesWhatDiffersUntilItIsTheSame() throws IOException {
         cluster = EmbeddedCluster.start(3);
         String any = cluster.node(0).address();

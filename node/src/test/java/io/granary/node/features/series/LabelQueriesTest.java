@@ -105,6 +105,7 @@ class LabelQueriesTest {
     @ValueSource(strings = {
         "DEBUG RELOAD", "SAVE;FLUSHALL;DEBUG RELOAD NOSAVE NOFLUSH MERGE", "SWAPDB 0 1;SELECT 1", "MOVE @ 1;SELECT 1",
         "COPY @ @ DB 1;FLUSHDB;SELECT 1", "RENAME @ @:new;RENAME @:new @", "EXPIRE @ 1000;TS.DEL @ - +", "FLUSHALL;UNDO FLUSHALL"})
+    @Tag("system")
     void theIndexFollowsSeriesOfEachSize(String requests) throws IOException {
         try (TestNode node = TestNode.start("--enable-debug-command", "yes"); Connection client = Connection.to(node.port())) {
             List<String> keys = createEachSize(client);
