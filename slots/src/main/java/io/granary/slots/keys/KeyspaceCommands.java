@@ -194,7 +194,7 @@ public final class KeyspaceCommands {
         KeyFilter filter = new KeyFilter(call);
         int tries = 0;
         while (tries < RANDOM_TRIES) {
-            if (!call.keyspace().random(call.database(), call.random(), filter)) {
+            if (!call.keyspace().randomKeys().visit(call.database(), call.random(), filter)) {
                 break;
             }
             if (filter.replied() > 0) {

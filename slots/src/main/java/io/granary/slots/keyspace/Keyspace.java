@@ -18,7 +18,6 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
-import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +40,6 @@ public final class Keyspace implements AutoCloseable {
     private static final int NO_COPY = -2;
     private static final int HEAPS_MAX = 16;
     private static final int STEPS_OF_A_MOVE = 64;
-    private static final int RANDOM_TRIES = 16;
     private final NativeMemory memory;
     private final KeyHash keyHash;
     private final TableMemory clientTables;
@@ -62,14 +60,12 @@ public final class Keyspace implements AutoCloseable {
     private final Compaction compaction;
     private final Compression compression;
     private final HiddenSlots hidden = new HiddenSlots();
+    private final RandomKeys randomKeys = new RandomKeys(this);
     private final KeyEvents events = new KeyEvents();
     private final HeapShare heapShare = new HeapShare(HeapLimit.SEARCHES);
 
     /** The number of snapshots that have begun. Only the thread that begins a snapshot changes it. */
     private long snapshots;
-
-    /** Those of the latest {@link #random} in a database with many slots. */
-    private volatile @Nullable SlotWeights weights;
 
     /**
      * @param memory the memory for all data; the keyspace closes it
@@ -711,50 +707,8 @@ public final class Keyspace implements AutoCloseable {
         return databases[database].terms;
     }
 
-    /**
-     * Shows a random record to the visitor, with the lock of its slot held. Each record has about the same probability. Returns
-     * false if the database is empty.
-     */
-    public boolean random(int database, RandomGenerator random, StoreVisitor visitor) {
-        if (!numbers.areDistributed(database)) {
-            return randomOfSlot(database, numbers.homeSlot(database), random, visitor);
-        }
-        int tries = 0;
-        for (Database keys = databases[database]; keys.size() > 0; keys = databases[database]) {
-            // Most keys may be hidden.
-            SlotWeights slots = tries++ < RANDOM_TRIES ? weights(keys) : new SlotWeights(keys, this::hides);
-            if (slots.isEmpty()) {
-                return false;
-            }
-            if (randomOfSlot(database, slots.pick(random), random, visitor)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    SlotWeights weights(Database database) {
-        SlotWeights known = weights;
-        if (known == null || !known.serve(database)) {
-            known = new SlotWeights(database, _ -> false);
-            weights = known;
-        }
-        return known;
-    }
-
-    private boolean randomOfSlot(int database, int slot, RandomGenerator random, StoreVisitor visitor) {
-        StripeLock lock = lock(slot);
-        lock.lock();
-        try {
-            SlotStore store = storeIfPresent(database, slot);
-            if (store == null || store.size() == 0 || hides(database, slot)) {
-                return false;
-            }
-            visitor.visit(store, store.table().random(random));
-            return true;
-        } finally {
-            lock.unlock();
-        }
+    public RandomKeys randomKeys() {
+        return randomKeys;
     }
 
     /** Frees the memory of all data. No thread may use the keyspace any more. */

@@ -52,7 +52,7 @@ final class HiddenSlotsTest {
         assertThat(scanned()).containsExactly("shown");
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 20; i++) {
-            assertThat(keyspace.random(0, random, (store, _) -> assertThat(store.slot()).isEqualTo(SHOWN))).isTrue();
+            assertThat(keyspace.randomKeys().visit(0, random, (store, _) -> assertThat(store.slot()).isEqualTo(SHOWN))).isTrue();
         }
         assertThat(keyspace.store(0, HIDDEN).find("hidden".getBytes())).isNotEqualTo(SlotStore.NONE);
         keyspace.hidden().remove(SlotSet.of(HIDDEN));

@@ -189,13 +189,13 @@ class KeyspaceTest {
     void aRandomKeyComesFromAnySlot() {
         try (Fixture fixture = new Fixture(true)) {
             Random random = new Random(2);
-            assertThat(fixture.keyspace.random(0, random, (_, _) -> {})).isFalse();
+            assertThat(fixture.keyspace.randomKeys().visit(0, random, (_, _) -> {})).isFalse();
             for (int i = 0; i < 50; i++) {
                 fixture.put("k" + i, "x");
             }
             Set<String> drawn = new HashSet<>();
             for (int i = 0; i < 1_000; i++) {
-                fixture.keyspace.random(0, random, (store, record) -> drawn.add(Fixture.text(store.key(record))));
+                fixture.keyspace.randomKeys().visit(0, random, (store, record) -> drawn.add(Fixture.text(store.key(record))));
             }
             assertThat(drawn).hasSize(50);
         }
@@ -207,14 +207,15 @@ class KeyspaceTest {
             for (int i = 0; i < 200; i++) {
                 fixture.put("k" + i, "x");
             }
-            Set<SlotWeights> counts = new HashSet<>(Set.of(fixture.keyspace.weights(fixture.keyspace.database(0))));
+            Set<SlotWeights> counts = new HashSet<>(Set.of(fixture.keyspace.randomKeys().weights(fixture.keyspace.database(0))));
             fixture.put("new", "x");
             fixture.remove("k0");
             Random random = new Random(2);
             Set<String> drawn = new HashSet<>();
             for (int i = 0; i < 5_000; i++) {
-                assertThat(fixture.keyspace.random(0, random, (store, record) -> drawn.add(Fixture.text(store.key(record))))).isTrue();
-                counts.add(fixture.keyspace.weights(fixture.keyspace.database(0)));
+                assertThat(fixture.keyspace.randomKeys().visit(0, random, (store, record) -> drawn.add(Fixture.text(store.key(record)))))
+                        .isTrue();
+                counts.add(fixture.keyspace.randomKeys().weights(fixture.keyspace.database(0)));
             }
             assertThat(drawn).hasSize(200).contains("new");
             assertThat(counts).hasSize(2);

@@ -146,7 +146,7 @@ class StandaloneDatabasesTest {
             List<String> seen = new ArrayList<>();
             fixture.keyspace.scan(FIRST + 16, 0, 100, -1, (store, record) -> seen.add(Fixture.text(store.key(record))));
             assertThat(seen).containsExactlyInAnyOrder("foo", "bar");
-            assertThat(fixture.keyspace.random(FIRST + 16, new Random(1), (_, _) -> { })).isTrue();
+            assertThat(fixture.keyspace.randomKeys().visit(FIRST + 16, new Random(1), (_, _) -> { })).isTrue();
         }
     }
 
