@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * for all of them. These wakes are most of what a replica costs a busy primary.
  *
  * <p>An event loop is calm if it has slept since the last send, or has had a turn with a single connection to serve. Its next send
- * leaves at once, and a read on the replica finds the write. If the event loop is not calm, a send within {@value #PERIOD_MICROS}
+ * leaves at once ({@link LogSender#wake}). If the event loop is not calm, a send within {@value #PERIOD_MICROS}
  * microseconds after the last one is delayed. It leaves when this period is over, or when the event loop goes to sleep. The bytes wait in
  * the operating system and not in this process ({@code TCP_CORK}, see tcp(7)). So they are sent even if the process is killed meanwhile.
  * Only connections of epoll support this; on others all bytes leave at once. Used on the event loop of the connection.
