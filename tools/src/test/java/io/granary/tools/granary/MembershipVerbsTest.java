@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import static io.granary.tools.client.OneCall.tell;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -11,6 +12,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +30,8 @@ class MembershipVerbsTest {
     @BeforeEach
     void start() {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, StoryPromise.directives("--repl-diskless-sync-delay", "0"));
+        // With the promise, a replica that is in sync can take over only once it counts for the write quorum.
+        await().until(() -> IntStream.range(0, 3).noneMatch(shard -> cluster.node(3 + shard).awaitsWriteQuorumOf(cluster.node(shard))));
         any = cluster.node(0).address();
     }
 
