@@ -4,6 +4,7 @@ import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.Field.Flag;
 import io.granary.modules.search.schema.FieldType;
+import io.granary.modules.search.schema.VectorForm;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Postings;
@@ -12,13 +13,16 @@ import io.granary.modules.search.text.LongDocument;
 import io.granary.modules.search.text.StopWords;
 import io.granary.modules.search.text.TextField;
 import io.granary.modules.search.text.TextIndex;
+import io.granary.modules.search.vector.FlatVectors;
+import io.granary.modules.search.vector.GraphVectors;
+import io.granary.modules.search.vector.Vectors;
 import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
+import java.util.Objects;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,7 @@ final class FieldIndexes {
     /** In the order of the schema, because only the first failure of a key is reported. */
     private final Map<String, FieldIndex<?>> fields = new LinkedHashMap<>();
     private final List<NumericIndex> numbers = new ArrayList<>();
+    private final Map<String, GraphVectors> graphs = new LinkedHashMap<>();
     /** For each field with INDEXMISSING, the list of the documents without it. */
     private final Map<String, Long> missing = new HashMap<>();
     private final Postings missingDocuments;
@@ -59,8 +64,8 @@ final class FieldIndexes {
                     case GEO -> fields.put(field.name(), new GeoIndex(source, memory));
                     case VECTOR -> {
                         if (field.vector() != null) {
-                            fields.put(field.name(), new VectorIndex(
-                                    field.vector(), source, memory, keys, former == null ? null : former.vectors(field.name())));
+                            Vectors vectors = addVectors(field.name(), field.vector(), memory, former);
+                            fields.put(field.name(), new VectorIndex(field.vector(), source, vectors, keys));
                         }
                     }
                     case TEXT -> fields.put(field.name(), new TextFieldIndex(source, texts.indexOf(field), words, languageField));
@@ -71,6 +76,15 @@ final class FieldIndexes {
                 }
             }
         }
+    }
+
+    private Vectors addVectors(String field, VectorForm form, IndexMemory memory, @Nullable FieldIndexes former) {
+        if (form.algorithm() == VectorForm.Algorithm.FLAT) {
+            return new FlatVectors(form, memory);
+        }
+        GraphVectors graph = former == null ? new GraphVectors(form, memory) : former.graph(field).successor(memory);
+        graphs.put(field, graph);
+        return graph;
     }
 
     private static TextField textField(Field field) {
@@ -264,38 +278,34 @@ final class FieldIndexes {
 
     /** Takes a step of the work that makes searches for vectors faster. Returns whether there is more. */
     boolean improve() {
-        for (FieldIndex<?> field : fields.values()) {
-            if (field instanceof VectorIndex vectors && vectors.improve()) {
+        for (GraphVectors graph : graphs.values()) {
+            if (graph.improve()) {
                 return true;
             }
         }
         return false;
     }
 
-    List<String> vectorFields() {
-        return fields.keySet().stream().filter(name -> vectors(name) != null).toList();
+    /** The vectors that have a graph, by the names of their fields. */
+    Map<String, GraphVectors> graphs() {
+        return graphs;
     }
 
     // -- a new index in place of this one
 
     /** Makes a new document have the vectors that its key has in the index to replace; {@code itsDocument} is -1 if it has none there. */
     void follow(int document, FieldIndexes leader, int itsDocument) {
-        withVectorsOf(leader, (own, vectors) -> own.follow(document, vectors, itsDocument));
+        graphs.forEach((field, graph) -> graph.follow(document, leader.graph(field), itsDocument));
     }
 
     /** The other index is now replaced. */
     void lead(FieldIndexes replaced) {
-        withVectorsOf(replaced, VectorIndex::lead);
+        graphs.forEach((field, graph) -> graph.lead(replaced.graph(field)));
     }
 
-    /** Passes each index of vectors, with that of the same field in another index. */
-    private void withVectorsOf(FieldIndexes other, BiConsumer<VectorIndex, VectorIndex> action) {
-        fields.forEach((name, field) -> {
-            VectorIndex vectors = other.vectors(name);
-            if (vectors != null && field instanceof VectorIndex own) {
-                action.accept(own, vectors);
-            }
-        });
+    /** The graph of a field that has one in the new index. Both indexes have the same definition. */
+    private GraphVectors graph(String field) {
+        return Objects.requireNonNull(graphs.get(field));
     }
 
     // -- the index of one field

@@ -111,7 +111,7 @@ public final class Index implements AutoCloseable {
         fields = new FieldIndexes(
                 definition, memory, document -> documents.open(document, reader) ? reader : null, former == null ? null : former.fields);
         updates = new KeyUpdates(definition, reader, documents, fields, former);
-        links = new IndexLinks(definition.name(), fields, documents);
+        links = new IndexLinks(definition.name(), fields.graphs(), documents);
         cursors = new Cursors();
         memory.enforceLimit();
     }

@@ -19,7 +19,7 @@ public final class LinkWriter {
     public LinkWriter(Indexes indexes, String scope) {
         this.scope = scope;
         for (Index index : indexes.all()) {
-            index.fields().vectorFields().forEach(field -> fields.add(new Field(index.definition().name(), field)));
+            index.fields().graphs().keySet().forEach(field -> fields.add(new Field(index.definition().name(), field)));
         }
     }
 
@@ -34,8 +34,7 @@ public final class LinkWriter {
             return false;
         }
         Index index = indexes.find(field.index);
-        next = index == null || index.fields().vectors(field.name) == null
-                ? DocumentSet.END : index.links().write(scope, field.name, next, into);
+        next = index == null ? DocumentSet.END : index.links().write(scope, field.name, next, into);
         if (next == DocumentSet.END) {
             fields.remove();
             next = 0;

@@ -5,11 +5,8 @@ import io.granary.modules.search.schema.VectorForm;
 import io.granary.modules.search.schema.VectorForm.Algorithm;
 import io.granary.modules.search.storage.BestDocuments;
 import io.granary.modules.search.storage.DocumentSet;
-import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Sweep;
 import io.granary.modules.search.vector.ExactDistance;
-import io.granary.modules.search.vector.FlatVectors;
-import io.granary.modules.search.vector.GraphVectors;
 import io.granary.modules.search.vector.VectorCoding;
 import io.granary.modules.search.vector.Vectors;
 import io.granary.slots.command.CommandException;
@@ -30,26 +27,12 @@ final class VectorIndex implements FieldIndex<List<double[]>> {
     private final Vectors vectors;
     private final IntFunction<@Nullable KeyReader> keys;
 
-    /**
-     * @param keys opens the key of a document; null if it is gone
-     * @param former the same field of the index that this one will replace; null if there is none
-     */
-    VectorIndex(VectorForm form, Source source, IndexMemory memory, IntFunction<@Nullable KeyReader> keys, @Nullable VectorIndex former) {
+    /** @param keys opens the key of a document; null if it is gone */
+    VectorIndex(VectorForm form, Source source, Vectors vectors, IntFunction<@Nullable KeyReader> keys) {
         this.source = source;
         this.form = form;
+        this.vectors = vectors;
         this.keys = keys;
-        vectors = former != null ? former.vectors.successor(form, memory)
-                : form.algorithm() != Algorithm.FLAT ? new GraphVectors(form, memory) : new FlatVectors(form, memory);
-    }
-
-    /** As {@link Vectors#follow}. */
-    void follow(int document, VectorIndex former, int itsDocument) {
-        vectors.follow(document, former.vectors, itsDocument);
-    }
-
-    /** As {@link Vectors#lead}. */
-    void lead(VectorIndex former) {
-        vectors.lead(former.vectors);
     }
 
     @Override
@@ -84,16 +67,6 @@ final class VectorIndex implements FieldIndex<List<double[]>> {
     @Override
     public void sweep(Sweep sweep) {
         vectors.sweep(sweep);
-    }
-
-    /** As {@link Vectors#improve}. */
-    boolean improve() {
-        return vectors.improve();
-    }
-
-    /** The vectors of this field. */
-    Vectors vectors() {
-        return vectors;
     }
 
     VectorForm form() {

@@ -90,11 +90,6 @@ public final class FlatVectors implements Vectors {
         });
     }
 
-    @Override
-    public Vectors successor(VectorForm itsForm, IndexMemory itsMemory) {
-        return new FlatVectors(itsForm, itsMemory);
-    }
-
     private final class Probe implements Target {
 
         private final double[] vector;

@@ -141,24 +141,32 @@ public final class GraphVectors implements Vectors {
         firsts.sweep(sweep);
     }
 
-    @Override
+    /**
+     * Takes a step of the work that makes searches faster, in less than a millisecond. Searches need not wait for it. Returns whether there
+     * is more.
+     */
     public boolean improve() {
         return vectors.improve();
     }
 
     // -- links in a file
 
-    @Override
+    /** Whether there are so many vectors that searches follow links. */
     public boolean needGraph() {
         return vectors.needGraph();
     }
 
-    @Override
+    /** Whether {@link #improve} still takes links from a file. */
     public boolean takeLinks() {
         return vectors.takeLinks();
     }
 
-    @Override
+    /**
+     * Takes links from a file, in the next steps of {@link #improve}.
+     *
+     * @param name that of the graph in the file
+     * @param documentOfKey -1 if a key has none
+     */
     public void restore(SavedLinks saved, String name, ToIntFunction<String> documentOfKey) {
         SavedLinks.Part part = leads ? saved.graph(name + vectors.formName()) : null;
         if (part != null) {
@@ -173,18 +181,18 @@ public final class GraphVectors implements Vectors {
         }
     }
 
-    @Override
+    /** Whether enough links have changed since they were saved. */
     public boolean haveNewLinks() {
         return leads && vectors.haveNewLinks();
     }
 
-    @Override
+    /** Begins to write the links to a file. */
     public void beginLinks(String name, NativeBytes into) {
         SavedLinks.graph(name + vectors.formName(), into);
         vectors.saved();
     }
 
-    @Override
+    /** Writes the links of some vectors, from a number on. Returns the next number, or {@link DocumentSet#END}. */
     public int writeLinks(int from, IntFunction<String> keyOfDocument, NativeBytes into) {
         return vectors.write(Math.max(1, from), vector -> document(vector) < 0 ? null : keyOfDocument.apply(document(vector)),
                 this::place, into);
@@ -204,21 +212,21 @@ public final class GraphVectors implements Vectors {
 
     // -- a new index in place of this one
 
-    @Override
-    public Vectors successor(VectorForm form, IndexMemory itsMemory) {
+    /** The vectors of an index that is being made from the keys of this one, and will replace it. */
+    public GraphVectors successor(IndexMemory itsMemory) {
         return new GraphVectors(itsMemory, vectors, false);
     }
 
-    @Override
-    public void follow(int document, Vectors former, int itsDocument) {
-        if (!leads && former instanceof GraphVectors leader) {
+    /** Makes a new document have the vectors that the same key has in the index to replace. Its document there is -1 if it has none. */
+    public void follow(int document, GraphVectors leader, int itsDocument) {
+        if (!leads) {
             link(document, itsDocument < 0 ? 0 : leader.first(itsDocument));
         }
     }
 
-    @Override
-    public void lead(Vectors former) {
-        if (!leads && former instanceof GraphVectors leader) {
+    /** The other index is now replaced. */
+    public void lead(GraphVectors leader) {
+        if (!leads) {
             leader.leads = false;
             leads = true;
             memory.take(vectors.memory(), leader.memory);

@@ -1,14 +1,9 @@
 package io.granary.modules.search.vector;
 
-import io.granary.modules.search.schema.VectorForm;
 import io.granary.modules.search.storage.BestDocuments;
 import io.granary.modules.search.storage.DocumentSet;
-import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Sweep;
-import io.granary.slots.packed.NativeBytes;
 import java.util.List;
-import java.util.function.IntFunction;
-import java.util.function.ToIntFunction;
 
 /** The vectors of a field. A document may have several; the nearest one counts. */
 public interface Vectors {
@@ -26,54 +21,6 @@ public interface Vectors {
 
     /** Frees what is kept of documents that are gone, as part of a sweep. */
     void sweep(Sweep sweep);
-
-    /**
-     * Takes a step of the work that makes searches faster, in less than a millisecond. Searches need not wait for it. Returns whether there
-     * is more.
-     */
-    default boolean improve() {
-        return false;
-    }
-
-    /** The vectors of an index that is being made from the keys of this one, and will replace it. */
-    Vectors successor(VectorForm form, IndexMemory itsMemory);
-
-    /** Whether there are so many vectors that searches follow links. */
-    default boolean needGraph() {
-        return false;
-    }
-
-    /**
-     * Takes links from a file, in the next steps of {@link #improve}.
-     *
-     * @param name that of the graph in the file
-     * @param documentOfKey -1 if a key has none
-     */
-    default void restore(SavedLinks saved, String name, ToIntFunction<String> documentOfKey) {}
-
-    /** Whether {@link #improve} still takes links from a file. */
-    default boolean takeLinks() {
-        return false;
-    }
-
-    /** Whether enough links have changed since they were saved. */
-    default boolean haveNewLinks() {
-        return false;
-    }
-
-    /** Begins to write the links to a file. */
-    default void beginLinks(String name, NativeBytes into) {}
-
-    /** Writes the links of some vectors, from a number on. Returns the next number, or {@link DocumentSet#END}. */
-    default int writeLinks(int from, IntFunction<String> keyOfDocument, NativeBytes into) {
-        return DocumentSet.END;
-    }
-
-    /** Makes a new document have the vectors that the same key has in the index to replace. Its document there is -1 if it has none. */
-    default void follow(int document, Vectors former, int itsDocument) {}
-
-    /** The other index is now replaced. */
-    default void lead(Vectors former) {}
 
     /** Prepares the distances to a vector. */
     Target target(double[] vector);
