@@ -10,8 +10,6 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.hash.HashValue;
-import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.ValueType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Dictionaries: lists of words for FT.SPELLCHECK. Each is a reserved hash, whose fields are the words. */
 public final class DictionaryCommands {
-
-    private static final long NO_HASH = 0;
 
     /** The heap that a word in a list needs beside its letters. */
     private static final int WORD_BYTES = 64;
@@ -95,9 +91,6 @@ public final class DictionaryCommands {
 
     /** The words of a dictionary, as the fields of a hash; null if there is none with this name. */
     private static @Nullable HashValue find(SlotCall call, String name) {
-        SlotStore store = call.store();
-        long record = store.find(Catalog.dictionaryKey(call.keyspace(), store, name).getBytes(StandardCharsets.ISO_8859_1));
-        return record == SlotStore.NONE || store.type(record) != ValueType.HASH.code ? null
-                : new HashValue(store, record, NO_HASH, store.newTrees());
+        return Catalog.hash(call.store(), Catalog.dictionaryKey(call.keyspace(), call.store(), name));
     }
 }

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The definitions of the indexes of one store, as they are stored: a reserved hash with a field for each index and each alias. So they
@@ -53,12 +54,19 @@ public record Catalog(Map<String, Definition> indexes, Map<String, String> alias
     /** Reads the hash of a store. Definitions that this version does not understand are left out. */
     static Catalog read(SlotStore store, String key) {
         Catalog catalog = new Catalog(new TreeMap<>(), new TreeMap<>(), new HashMap<>());
-        long record = store.find(key.getBytes(StandardCharsets.ISO_8859_1));
-        if (record != SlotStore.NONE && store.type(record) == ValueType.HASH.code) {
-            new HashValue(store, record, NO_HASH, store.newTrees()).forEach((field, value, _) -> catalog.add(
+        HashValue hash = hash(store, key);
+        if (hash != null) {
+            hash.forEach((field, value, _) -> catalog.add(
                     new String(field.toArray(), StandardCharsets.ISO_8859_1), new String(value.toArray(), StandardCharsets.ISO_8859_1)));
         }
         return catalog;
+    }
+
+    /** A reserved hash, only for reading; null if it does not exist. */
+    public static @Nullable HashValue hash(SlotStore store, String key) {
+        long record = store.find(key.getBytes(StandardCharsets.ISO_8859_1));
+        boolean exists = record != SlotStore.NONE && store.type(record) == ValueType.HASH.code;
+        return exists ? new HashValue(store, record, NO_HASH, store.newTrees()) : null;
     }
 
     private void add(String field, String value) {

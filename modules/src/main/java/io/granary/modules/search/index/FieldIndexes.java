@@ -143,7 +143,7 @@ final class FieldIndexes {
         long textBytes() {
             long bytes = 0;
             for (FieldValue<?> each : byField.values()) {
-                bytes += each.value instanceof TextFieldIndex.Texts texts ? TextFieldIndex.bytes(texts) : 0;
+                bytes += each.value instanceof TextFieldIndex.Texts texts ? texts.bytes() : 0;
             }
             return bytes;
         }

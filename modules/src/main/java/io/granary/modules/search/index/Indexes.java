@@ -283,12 +283,8 @@ public final class Indexes implements KeyFollower {
         indexes.values().forEach(index -> index.lookAgain(slots, nowMs));
     }
 
-    /** Notes a key that must be read in full. */
-    void note(String key) {
-        note(key, true);
-    }
-
-    private void note(String key, boolean inFull) {
+    /** @param inFull whether more than numbers may have changed */
+    void note(String key, boolean inFull) {
         changes.add(key, inFull);
         try {
             // the last notes stay, because the command that has changed these keys may still be running
@@ -456,7 +452,7 @@ public final class Indexes implements KeyFollower {
         if (replacement.isRunning()) {
             return replacement.step(changes::contains, nowMs);
         }
-        if (sweep()) {
+        if (sweep(index -> sweeps.isNeeded(index, nowMs))) {
             return true;
         }
         for (Index index : indexes.values()) {
@@ -469,12 +465,7 @@ public final class Indexes implements KeyFollower {
         return scans.areDone() && replacement.begin(memory().fixedRoomBytes(), nowMs);
     }
 
-    /** Takes a step to free what is left of former documents, if an index needs it. Returns whether there is more to do. */
-    private boolean sweep() {
-        return sweep(index -> sweeps.isNeeded(index, nowMs));
-    }
-
-    /** @param needed whether to begin with an index */
+    /** Takes a step to free what is left of former documents, if {@code needed} holds for an index. Returns whether there is more to do. */
     boolean sweep(Predicate<Index> needed) {
         return sweep(needed, indexes.size());
     }

@@ -322,9 +322,7 @@ public final class KeyReader {
         try (NativeBytes text = new NativeBytes()) {
             new TextWriter(text).write(document, at);
             requireRoom(text.length());
-            byte[] bytes = new byte[Math.toIntExact(text.length())];
-            MemorySegment.copy(text.segment(), Layouts.BYTE, 0, bytes, 0, bytes.length);
-            return new String(bytes, StandardCharsets.ISO_8859_1);
+            return text.text(VALUE_BYTES_MAX);
         }
     }
 
@@ -354,12 +352,6 @@ public final class KeyReader {
         }
     }
 
-    /** The only text of a hash's field; null if it is missing. */
-    private @Nullable String hashText(Source source) {
-        PackedElement element = field(source);
-        return element == null ? null : latin(element);
-    }
-
     /**
      * The texts of a field: one in a hash, any number in JSON. Null if the field is missing.
      *
@@ -367,8 +359,8 @@ public final class KeyReader {
      */
     @Nullable List<String> texts(Source source, boolean truths) throws InvalidFieldException {
         if (source.path() == null) {
-            String text = hashText(source);
-            return text == null ? null : List.of(counted(text));
+            PackedElement element = field(source);
+            return element == null ? null : List.of(counted(latin(element)));
         }
         long[] found = found(source);
         if (found == null || document == null) {
@@ -440,7 +432,7 @@ public final class KeyReader {
         for (long at : found) {
             JsonType type = document.type(at);
             if (type != JsonType.NULL) {
-                if ((isArray || found.length > 1) && !isNumber(type)) {
+                if ((isArray || found.length > 1) && !type.isNumeric()) {
                     throw new InvalidFieldException("NUMERIC fields can only contain numeric or nulls");
                 }
                 numbers[count++] = number(document, at);
@@ -462,14 +454,10 @@ public final class KeyReader {
 
     private static double number(Document document, long at) throws InvalidFieldException {
         JsonType type = document.type(at);
-        if (!isNumber(type)) {
+        if (!type.isNumeric()) {
             throw wrongType(type);
         }
         return document.number(at);
-    }
-
-    private static boolean isNumber(JsonType type) {
-        return type == JsonType.INTEGER || type == JsonType.NUMBER;
     }
 
     /** The texts for single values are those of Redis, also in their grammar. */

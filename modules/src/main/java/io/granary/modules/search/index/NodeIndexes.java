@@ -7,7 +7,6 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StoreVisitor;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -76,9 +75,7 @@ public final class NodeIndexes implements AutoCloseable {
             for (MemorySegment prefix : prefixes.candidates(key, offset, length)) {
                 long size = prefix.byteSize();
                 if (length >= size && MemorySegment.mismatch(key, offset, offset + size, prefix, 0, size) < 0) {
-                    byte[] name = new byte[length];
-                    MemorySegment.copy(key, Layouts.BYTE, offset, name, 0, length);
-                    note(new String(name, StandardCharsets.ISO_8859_1));
+                    note(IndexedKeys.name(key, offset, length));
                     if (SlotStore.EVICTED.equals(event)) {
                         keysAreEvicted = true;
                     }
@@ -279,7 +276,7 @@ public final class NodeIndexes implements AutoCloseable {
                 return true;
             });
         }
-        taken.changed.forEach(indexes::note);
+        taken.changed.forEach(key -> indexes.note(key, true));
     }
 
     /** As {@link Indexes#unfit}. From any thread. */
@@ -294,20 +291,12 @@ public final class NodeIndexes implements AutoCloseable {
 
     /** Takes a step of the work that has to be done before a search. Returns whether there is more. */
     public boolean catchUp() {
-        try {
-            return indexes.catchUp();
-        } finally {
-            keys.release();
-        }
+        return read(Indexes::catchUp);
     }
 
     /** Takes a step of the work that makes indexes smaller. Returns whether there is more. */
     public boolean tidy() {
-        try {
-            return indexes.tidy();
-        } finally {
-            keys.release();
-        }
+        return read(Indexes::tidy);
     }
 
     /** Reads keys of the indexes. No lock of a slot is held afterwards. */

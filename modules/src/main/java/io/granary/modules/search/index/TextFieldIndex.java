@@ -18,7 +18,12 @@ import org.jspecify.annotations.Nullable;
 record TextFieldIndex(Source source, int number, TextIndex words, @Nullable Source language) implements FieldIndex<TextFieldIndex.Texts> {
 
     /** @param language null for that of the index */
-    record Texts(List<String> texts, @Nullable String language) {}
+    record Texts(List<String> texts, @Nullable String language) {
+
+        long bytes() {
+            return texts.stream().mapToLong(String::length).sum();
+        }
+    }
 
     @Override
     public @Nullable Texts read(KeyReader key) throws InvalidFieldException {
@@ -36,11 +41,6 @@ record TextFieldIndex(Source source, int number, TextIndex words, @Nullable Sour
             // the value is too long to be a language
             return null;
         }
-    }
-
-    /** The number of bytes of some texts. */
-    static long bytes(Texts value) {
-        return value.texts.stream().mapToLong(String::length).sum();
     }
 
     @Override

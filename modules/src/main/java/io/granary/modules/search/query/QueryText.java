@@ -96,9 +96,7 @@ final class QueryText {
     }
 
     void skipSpaces() {
-        while (!isAtEnd() && isSpace(next())) {
-            at++;
-        }
+        at = afterSpaces(at);
     }
 
     /** Skips spaces and separating marks, but not the arrow before attributes or KNN. */
@@ -119,18 +117,20 @@ final class QueryText {
 
     /** Whether an arrow and this bracket come next. */
     boolean isBefore(char bracket) {
-        int index = at;
-        while (index < text.length() && isSpace(text.charAt(index))) {
-            index++;
-        }
-        if (!text.startsWith("=>", index)) {
+        int arrow = afterSpaces(at);
+        if (!text.startsWith("=>", arrow)) {
             return false;
         }
-        index += 2;
+        int index = afterSpaces(arrow + 2);
+        return index < text.length() && text.charAt(index) == bracket;
+    }
+
+    private int afterSpaces(int from) {
+        int index = from;
         while (index < text.length() && isSpace(text.charAt(index))) {
             index++;
         }
-        return index < text.length() && text.charAt(index) == bracket;
+        return index;
     }
 
     private static boolean isSpace(char character) {
@@ -150,7 +150,7 @@ final class QueryText {
 
     /** The next word. It is empty if none comes next. */
     String word() {
-        count();
+        count(1);
         StringBuilder word = new StringBuilder();
         wordStart = at;
         while (isAtWord()) {
@@ -176,7 +176,7 @@ final class QueryText {
 
     /** The text up to one of these characters, without escapes. */
     String until(String ends) {
-        count();
+        count(1);
         StringBuilder part = new StringBuilder();
         while (ends.indexOf(next()) < 0) {
             if (isAtEnd()) {
@@ -189,7 +189,7 @@ final class QueryText {
 
     /** The text between the two quotes that come next. A backslash before a letter or a digit belongs to it. */
     String quoted() {
-        count();
+        count(1);
         char quote = text.charAt(at++);
         StringBuilder part = new StringBuilder();
         while (next() != quote) {
@@ -210,7 +210,7 @@ final class QueryText {
 
     /** The pattern in {@code w'h?l*'}. Its backslashes stay, because they keep a question mark from being a pattern. */
     String wildcard() {
-        count();
+        count(1);
         int start = at + 2;
         at = start;
         while (next() != '\'') {
@@ -222,10 +222,6 @@ final class QueryText {
         at++;
         String pattern = text.substring(start, at - 1);
         return pattern.startsWith("$") ? counted(parameters.getOrDefault(pattern.substring(1), pattern)) : pattern;
-    }
-
-    private void count() {
-        count(1);
     }
 
     /** Counts the words of a parameter as those of the query. */
@@ -262,7 +258,7 @@ final class QueryText {
     /** The value of the parameter whose name comes next, after its dollar sign. */
     String parameter() {
         expect("$");
-        count();
+        count(1);
         String name = name();
         String value = parameters.get(name);
         if (value == null) {
@@ -292,7 +288,7 @@ final class QueryText {
         if (at == start) {
             throw error();
         }
-        count();
+        count(1);
         return text.substring(start, at);
     }
 

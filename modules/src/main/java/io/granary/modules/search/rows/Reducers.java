@@ -154,14 +154,10 @@ final class Reducers {
 
     /** The column of the first argument, after a check of the number of arguments. */
     private int column(Reduction reduction, int least, int most) {
-        requireCount(reduction, least, most);
-        return columns.applyAsInt(reduction.arguments().getFirst());
-    }
-
-    private static void requireCount(Reduction reduction, int least, int most) {
         if (reduction.arguments().size() < least || reduction.arguments().size() > most) {
             throw invalid(reduction);
         }
+        return columns.applyAsInt(reduction.arguments().getFirst());
     }
 
     /** The second argument, which must be a number from 0 to a maximum. */

@@ -127,7 +127,7 @@ public record Shape(List<double[]> rings) {
     /** Whether no point of this shape lies outside another one. */
     boolean isWithin(Shape other) {
         if (isPoint() || other.isPoint()) {
-            return (isPoint() || equalPoints(other)) && other.place(rings.getFirst()[0], rings.getFirst()[1]) != Place.OUTSIDE;
+            return isPoint() && other.place(rings.getFirst()[0], rings.getFirst()[1]) != Place.OUTSIDE;
         }
         if (anyLine((x1, y1, x2, y2) -> other.leaves(x1, y1, x2, y2))) {
             return false;
@@ -135,10 +135,6 @@ public record Shape(List<double[]> rings) {
         // the border lies in the other shape, which may still have a hole inside
         return other.rings.stream().skip(1).noneMatch(hole -> anyLine(hole, (x1, y1, x2, y2) ->
                 place(x1, y1) == Place.INSIDE || place((x1 + x2) / 2, (y1 + y2) / 2) == Place.INSIDE));
-    }
-
-    private boolean equalPoints(Shape other) {
-        return isPoint() && other.isPoint() && Arrays.equals(rings.getFirst(), other.rings.getFirst());
     }
 
     /** Whether a part of a line lies outside. The line is cut where it meets the border, and the middle of each part is looked at. */

@@ -38,18 +38,14 @@ public final class BestDocuments {
             }
             int at = size++;
             while (at > 0 && isWorse(key, document, (at - 1) / 2)) {
-                move((at - 1) / 2, at);
-                at = (at - 1) / 2;
+                int parent = (at - 1) / 2;
+                put(at, keys[parent], documents[parent]);
+                at = parent;
             }
             put(at, key, document);
         } else if (wanted > 0 && !isWorse(key, document, 0)) {
             sink(key, document, size);
         }
-    }
-
-    private void move(int from, int to) {
-        keys[to] = keys[from];
-        documents[to] = documents[from];
     }
 
     private void put(int at, double key, int document) {
@@ -68,7 +64,7 @@ public final class BestDocuments {
             if (isWorse(key, document, child)) {
                 break;
             }
-            move(child, at);
+            put(at, keys[child], documents[child]);
             at = child;
             child = 2 * at + 1;
         }

@@ -168,8 +168,7 @@ public final class IndexMemory implements AutoCloseable {
         } else {
             large = previous;
         }
-        bytes -= heap.capacity(start);
-        heap.free(start);
+        freeOwn(start);
     }
 
     /** Frees everything. Nothing of the index may be used any more. */

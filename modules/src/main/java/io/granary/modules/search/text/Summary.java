@@ -13,8 +13,8 @@ import java.util.List;
  */
 public record Summary(int parts, int words, String separator) {
 
-    /** Words of the text by their numbers: the found ones from {@code first} to {@code last}, and those around them. */
-    private record Part(int from, int first, int last, int to, int found) {}
+    /** Words of the text by their numbers, and how many of them the query has found. */
+    private record Part(int from, int to, int found) {}
 
     /** Returns the text between the words of each part: pairs of the first word, and the one after the last word. */
     List<int[]> choose(List<Highlighter.Word> text) {
@@ -29,8 +29,7 @@ public record Summary(int parts, int words, String separator) {
             }
             int around = (words - (last - first + 1)) / 2;
             int previousEnd = chosen.isEmpty() ? 0 : chosen.getLast().to;
-            chosen.add(new Part(
-                    Math.max(previousEnd, first - around), first, last, Math.min(Math.min(text.size(), next), last + 1 + around), found));
+            chosen.add(new Part(Math.max(previousEnd, first - around), Math.min(Math.min(text.size(), next), last + 1 + around), found));
             first = next;
         }
         if (chosen.isEmpty()) {

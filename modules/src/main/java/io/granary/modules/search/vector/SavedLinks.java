@@ -151,9 +151,7 @@ public final class SavedLinks {
                 if (length < 0 || from > end) {
                     return false;
                 }
-                byte[] bytes = new byte[length];
-                MemorySegment.copy(file, BYTE, at + 1 + Integer.BYTES, bytes, 0, length);
-                name = new String(bytes, StandardCharsets.UTF_8);
+                name = new String(file.asSlice(at + 1 + Integer.BYTES, length).toArray(BYTE), StandardCharsets.UTF_8);
                 at = from;
             } else {
                 at = checkedEnd(at, end);
