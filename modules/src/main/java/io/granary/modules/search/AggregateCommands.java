@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** FT.AGGREGATE, which computes with the documents that match a query, and the cursors over its results. */
 public final class AggregateCommands {
 
-    private static final CommandException CURSOR_NOT_FOUND = new CommandException("Cursor not found");
-    private static final CommandException CURSOR_DOES_NOT_EXIST = new CommandException("Cursor does not exist");
+    static final CommandException CURSOR_NOT_FOUND = new CommandException("Cursor not found");
+    static final CommandException CURSOR_DOES_NOT_EXIST = new CommandException("Cursor does not exist");
 
     /** A part is in the rows on the heap, in the buffer of its earlier steps, and in the reply. */
     private static final int COPIES_OF_PART = 3;

@@ -35,7 +35,7 @@ public final class ClusterStatistics {
         } finally {
             index.words().corpus(null);
         }
-        SearchText.reply(call.reply(), encode(corpus));
+        call.reply().bulk(encode(corpus));
     }
 
     private static String encode(Corpus corpus) {

@@ -48,7 +48,7 @@ public final class DocumentCommands {
         boolean isInCluster = call.keyspace().numbers().areDistributed(call.database());
         Definition found = isInCluster ? ofCluster.apply(SearchText.of(call.request(), 1)) : null;
         if (found == null) {
-            return SearchAccess.find(call, 1, IndexCommands.UNKNOWN_TO_DROP).definition();
+            return SearchAccess.find(call, IndexCommands.UNKNOWN_TO_DROP).definition();
         }
         SearchAccess.requirePermission(call, found, false);
         return found;

@@ -14,13 +14,13 @@ public final class ExplainCommands {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.EXPLAIN", "index:string query:string [DIALECT dialect:integer]", SearchAccess.anywhere(ExplainCommands::explain))
+        Command.of("FT.EXPLAIN", "index:string query:string [DIALECT dialect:integer]", SearchAccess.anywhere((SlotCall call) -> explain(call, false)))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood.")
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.EXPLAINCLI", "index:string query:string [DIALECT dialect:integer]",
-                SearchAccess.anywhere(ExplainCommands::explainLines))
+                SearchAccess.anywhere((SlotCall call) -> explain(call, true)))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood, as an array of lines.")
                 .flags(READONLY)
@@ -28,41 +28,20 @@ public final class ExplainCommands {
 
     private ExplainCommands() {}
 
-    private static List<String> lines(SlotCall call) {
-        return lines(call, SearchAccess.find(call, 1, SearchText.of(call.request(), 1) + ": no such index"));
+    private static void explain(SlotCall call, boolean asLines) {
+        explain(call, SearchAccess.find(call, SearchAccess.noSuchIndex(call)), asLines);
     }
 
-    private static List<String> lines(SlotCall call, Index index) {
-        SearchOptions options = SearchOptions.parse(Words.of(call.request(), 3));
-        return Explanation.of(new SearchCommand(call, index, options).parse(), index);
-    }
-
-    /** Writes the reply to either command for an index. */
+    /** Writes the reply to either command for an index. The text ends with a line break, so the last of the lines is empty. */
     static void explain(SlotCall call, Index index, boolean asLines) {
+        SearchOptions options = SearchOptions.parse(Words.of(call.request(), 3));
+        List<String> lines = Explanation.of(new SearchCommand(call, index, options).parse(), index);
         if (asLines) {
-            explainLines(call, lines(call, index));
+            call.reply().array(lines.size() + 1L);
+            lines.forEach(call.reply()::bulk);
+            call.reply().bulk("");
         } else {
-            explain(call, lines(call, index));
+            call.reply().bulk(String.join("\n", lines) + "\n");
         }
-    }
-
-    private static void explain(SlotCall call) {
-        explain(call, lines(call));
-    }
-
-    private static void explainLines(SlotCall call) {
-        explainLines(call, lines(call));
-    }
-
-    /** The text ends with a line break. */
-    private static void explain(SlotCall call, List<String> lines) {
-        SearchText.reply(call.reply(), String.join("\n", lines) + "\n");
-    }
-
-    /** The last line is empty. */
-    private static void explainLines(SlotCall call, List<String> lines) {
-        call.reply().array(lines.size() + 1L);
-        lines.forEach(line -> SearchText.reply(call.reply(), line));
-        SearchText.reply(call.reply(), "");
     }
 }

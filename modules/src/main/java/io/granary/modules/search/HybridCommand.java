@@ -51,7 +51,7 @@ public final class HybridCommand {
             }
             begun.close();
         }
-        Index index = SearchAccess.upToDate(call, 1, SearchText.of(call.request(), 1) + ": no such index");
+        Index index = SearchAccess.upToDate(call, SearchAccess.noSuchIndex(call));
         return new HybridSearches(call, index, HybridOptions.parse(Words.of(call.request(), 2)), null);
     }
 
@@ -100,7 +100,7 @@ public final class HybridCommand {
             for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
                 NodeSearch.requireShortReply(call);
                 reply.array(MergedHybrid.PARTS + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
-                SearchText.reply(reply, index.key(document));
+                reply.bulk(index.key(document));
                 reply.integer(document);
                 ValueFrames.write(reply, textOrders.get(document));
                 ValueFrames.write(reply, distances.get(document));

@@ -118,7 +118,7 @@ public final class IndexCommands {
     }
 
     private static void alter(SlotCall call) {
-        Index index = SearchAccess.find(call, 1, UNKNOWN);
+        Index index = SearchAccess.find(call, UNKNOWN);
         store(call, index.definition().altered(Words.of(call.request(), 2)));
     }
 
@@ -129,7 +129,7 @@ public final class IndexCommands {
 
     private static void drop(SlotCall call) {
         boolean withKeys = dropsKeys(call.request());
-        Index index = withKeys ? SearchAccess.upToDateOrUnfit(call, 1, UNKNOWN_TO_DROP) : SearchAccess.find(call, 1, UNKNOWN_TO_DROP);
+        Index index = withKeys ? SearchAccess.upToDateOrUnfit(call, UNKNOWN_TO_DROP) : SearchAccess.find(call, UNKNOWN_TO_DROP);
         SearchAccess.requirePermission(call, index.definition(), withKeys);
         String name = index.definition().name();
         Indexes indexes = SearchAccess.indexes(call);
@@ -193,7 +193,7 @@ public final class IndexCommands {
 
     private static void listAliases(SlotCall call) {
         String name = SearchText.of(call.request(), 1);
-        if (!SearchAccess.find(call, 1, UNKNOWN_OR_ALIAS).definition().name().equals(name)) {
+        if (!SearchAccess.find(call, UNKNOWN_OR_ALIAS).definition().name().equals(name)) {
             throw new CommandException(UNKNOWN_OR_ALIAS);
         }
         replySet(call.reply(), aliasesOf(name, Objects.requireNonNull(SearchAccess.indexes(call)).aliases()));
@@ -219,7 +219,7 @@ public final class IndexCommands {
     /** Writes a set of texts. */
     static void replySet(ReplyWriter reply, Collection<String> texts) {
         reply.set(texts.size());
-        texts.forEach(text -> SearchText.reply(reply, text));
+        texts.forEach(reply::bulk);
     }
 
     /** The names of all indexes whose keys lie in one slot of this node. */
@@ -253,7 +253,7 @@ public final class IndexCommands {
     }
 
     private static void tagValues(SlotCall call) {
-        Index index = SearchAccess.upToDate(call, 1, UNKNOWN_TO_DROP);
+        Index index = SearchAccess.upToDate(call, UNKNOWN_TO_DROP);
         tagValues(call, index, index.alive());
     }
 
@@ -262,7 +262,7 @@ public final class IndexCommands {
         long mark = call.reply().buffer().mark();
         long count = 0;
         for (Iterator<String> tags = index.tagValues(SearchText.of(call.request(), 2), within).iterator(); tags.hasNext(); count++) {
-            SearchText.reply(call.reply(), tags.next());
+            call.reply().bulk(tags.next());
         }
         call.reply().setBefore(mark, count);
     }

@@ -38,8 +38,8 @@ record IndexFigures(long documents, long end, long words, long bytes, long curso
         reply.bulk(Double.toString(scannedShare));
         for (Latest latest : failures) {
             reply.integer(latest.count());
-            SearchText.reply(reply, latest.error());
-            SearchText.reply(reply, latest.key());
+            reply.bulk(latest.error());
+            reply.bulk(latest.key());
         }
     }
 

@@ -57,7 +57,7 @@ public final class InfoCommand {
     }
 
     private static void info(SlotCall call) {
-        Index index = SearchAccess.soonUpToDate(call, 1, call.isOfScript() ? UNKNOWN_IN_SCRIPT : IndexCommands.UNKNOWN);
+        Index index = SearchAccess.soonUpToDate(call, call.isOfScript() ? UNKNOWN_IN_SCRIPT : IndexCommands.UNKNOWN);
         Indexes indexes = SearchAccess.indexes(call);
         double share = indexes == null ? 1 : indexes.scannedShare(index);
         new InfoCommand(call.reply(), index.definition()).write(IndexFigures.of(index, index.size(), share));
@@ -66,9 +66,9 @@ public final class InfoCommand {
     private void write(@Nullable IndexFigures figures) {
         long mark = reply.buffer().mark();
         name("index_name");
-        SearchText.reply(reply, definition.name());
+        reply.bulk(definition.name());
         name("index_options");
-        texts(Stream.of(Option.values()).filter(each -> each.isShown() && definition.options().contains(each))
+        SearchText.reply(reply, Stream.of(Option.values()).filter(each -> each.isShown() && definition.options().contains(each))
                 .map(Enum::name).toList());
         name("index_definition");
         definition();
@@ -95,10 +95,10 @@ public final class InfoCommand {
     /** A size, an average or a time: a text in RESP2. */
     private void decimal(String name, double value) {
         name(name);
-        decimal(value);
+        decimal(reply, value);
     }
 
-    private void decimal(double value) {
+    static void decimal(ReplyWriter reply, double value) {
         if (reply.resp3()) {
             reply.dbl(value);
         } else {
@@ -106,47 +106,31 @@ public final class InfoCommand {
         }
     }
 
-    private void texts(List<String> texts) {
-        reply.array(texts.size());
-        texts.forEach(text -> SearchText.reply(reply, text));
-    }
-
     private void definition() {
         long mark = reply.buffer().mark();
-        List<Runnable> facts = new ArrayList<>();
-        fact(facts, "key_type", definition.json() ? "JSON" : "HASH");
-        facts.add(() -> {
-            reply.status("prefixes");
-            texts(definition.prefixes());
-        });
-        if (definition.filter() != null) {
-            fact(facts, "filter", definition.filter());
-        }
-        if (definition.arguments().stream().anyMatch("LANGUAGE"::equalsIgnoreCase)) {
-            fact(facts, "default_language", definition.language());
-        }
-        if (definition.languageField() != null) {
-            fact(facts, "language_field", definition.languageField());
-        }
-        facts.add(() -> {
-            reply.status("default_score");
-            decimal(definition.score());
-        });
-        if (definition.scoreField() != null) {
-            fact(facts, "score_field", definition.scoreField());
-        }
-        if (definition.payloadField() != null) {
-            fact(facts, "payload_field", definition.payloadField());
-        }
-        facts.forEach(Runnable::run);
-        reply.mapBefore(mark, facts.size());
+        boolean hasLanguage = definition.arguments().stream().anyMatch("LANGUAGE"::equalsIgnoreCase);
+        reply.status("key_type");
+        reply.bulk(definition.json() ? "JSON" : "HASH");
+        reply.status("prefixes");
+        SearchText.reply(reply, definition.prefixes());
+        int given = optional("filter", definition.filter());
+        given += optional("default_language", hasLanguage ? definition.language() : null);
+        given += optional("language_field", definition.languageField());
+        reply.status("default_score");
+        decimal(reply, definition.score());
+        given += optional("score_field", definition.scoreField());
+        given += optional("payload_field", definition.payloadField());
+        reply.mapBefore(mark, 3L + given);
     }
 
-    private void fact(List<Runnable> facts, String name, String value) {
-        facts.add(() -> {
-            reply.status(name);
-            SearchText.reply(reply, value);
-        });
+    /** Writes an entry unless its value is null. Returns the number of entries written. */
+    private int optional(String name, @Nullable String value) {
+        if (value == null) {
+            return 0;
+        }
+        reply.status(name);
+        reply.bulk(value);
+        return 1;
     }
 
     private void attribute(Field field) {
@@ -164,14 +148,14 @@ public final class InfoCommand {
         for (Object fact : facts) {
             switch (fact) {
                 case Integer number -> reply.integer(number);
-                case Double number -> decimal(number);
-                default -> SearchText.reply(reply, fact.toString());
+                case Double number -> decimal(reply, number);
+                default -> reply.bulk(fact.toString());
             }
         }
         List<String> flags = Stream.of(Flag.values()).filter(field::is).map(Enum::name).toList();
         if (reply.resp3()) {
             reply.status("flags");
-            texts(flags);
+            SearchText.reply(reply, flags);
             reply.mapBefore(mark, facts.size() / 2 + 1L);
         } else {
             flags.forEach(reply::status);
@@ -220,7 +204,7 @@ public final class InfoCommand {
         List<String> stopWords = definition.stopWords();
         if (stopWords != null) {
             name("stopwords_list");
-            texts(stopWords);
+            SearchText.reply(reply, stopWords);
         }
         name("dialect_stats");
         zeros("dialect_1", "dialect_2", "dialect_3", "dialect_4");
@@ -235,9 +219,9 @@ public final class InfoCommand {
             Field field = definition.fields().get(i);
             reply.map(3);
             reply.status("identifier");
-            SearchText.reply(reply, field.source());
+            reply.bulk(field.source());
             reply.status("attribute");
-            SearchText.reply(reply, field.name());
+            reply.bulk(field.name());
             reply.status("Index Errors");
             reply.map(3);
             errors(figures.failures().get(i + 1));
@@ -256,8 +240,8 @@ public final class InfoCommand {
         reply.status("indexing failures");
         reply.integer(latest.count());
         reply.status("last indexing error");
-        SearchText.reply(reply, latest.error());
+        reply.bulk(latest.error());
         reply.status("last indexing error key");
-        SearchText.reply(reply, latest.key());
+        reply.bulk(latest.key());
     }
 }

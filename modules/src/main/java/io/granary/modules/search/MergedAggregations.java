@@ -39,9 +39,6 @@ public final class MergedAggregations implements AutoCloseable {
     /** What a node sends beside the rows: three lists of names, three numbers. */
     static final int ENTRIES = 6;
 
-    private static final CommandException NOT_FOUND = new CommandException("Cursor not found");
-    private static final CommandException DOES_NOT_EXIST = new CommandException("Cursor does not exist");
-
     private final LongSupplier firstNumber;
     private final Supplier<SearchSettings> settings;
     /** By the name of the index. */
@@ -117,21 +114,21 @@ public final class MergedAggregations implements AutoCloseable {
      * @param indexes those that the user may read. As in Redis, the name in the request does not matter
      */
     public void read(Request request, Collection<String> indexes, ReplyWriter reply, RandomGenerator random, long nowMs) {
-        long id = Arguments.integer(request, 3, NOT_FOUND);
+        long id = Arguments.integer(request, 3, AggregateCommands.CURSOR_NOT_FOUND);
         Words options = Words.of(request, 4);
         int rows = options.take("COUNT") ? options.number("COUNT", 1, Integer.MAX_VALUE) : 0;
         Open open = take(id, indexes, nowMs);
         if (open == null) {
-            throw NOT_FOUND;
+            throw AggregateCommands.CURSOR_NOT_FOUND;
         }
         writePart(open, id, rows == 0 ? open.cursor.rows() : rows, reply, random, nowMs);
     }
 
     /** FT.CURSOR DEL, as {@link #read}. */
     public void delete(Request request, Collection<String> indexes, ReplyWriter reply, long nowMs) {
-        Open open = take(Arguments.integer(request, 3, DOES_NOT_EXIST), indexes, nowMs);
+        Open open = take(Arguments.integer(request, 3, AggregateCommands.CURSOR_DOES_NOT_EXIST), indexes, nowMs);
         if (open == null) {
-            throw DOES_NOT_EXIST;
+            throw AggregateCommands.CURSOR_DOES_NOT_EXIST;
         }
         open.cursor.aggregation().close();
         reply.ok();

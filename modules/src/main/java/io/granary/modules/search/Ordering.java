@@ -1,10 +1,10 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.Ranking.Ranked;
-import io.granary.modules.search.SearchOptions.SortBy;
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
+import io.granary.modules.search.rows.Step.SortKey;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.FieldType;
 import io.granary.modules.search.storage.DocumentSet;
@@ -41,11 +41,11 @@ final class Ordering implements Progress {
         this.options = options;
         this.matches = matches;
         this.fields = fields;
-        SortBy sortBy = options.sortBy;
-        if (sortBy != null && !fields.isKnown(sortBy.field())) {
-            throw new CommandException("Property `" + sortBy.field() + "` not loaded nor in schema");
+        SortKey sortBy = options.sortBy;
+        if (sortBy != null && !fields.isKnown(sortBy.name())) {
+            throw new CommandException("Property `" + sortBy.name() + "` not loaded nor in schema");
         }
-        Field field = sortBy == null ? null : index.definition().field(sortBy.field());
+        Field field = sortBy == null ? null : index.definition().field(sortBy.name());
         documentsOfAStep = field == null || field.type() == FieldType.NUMERIC ? DOCUMENTS_OF_A_STEP : KEYS_OF_A_STEP;
         memory = new RowMemory(share);
         ranking = new Ranking(options.offset + options.rows, sortBy != null && sortBy.descending(), memory);
@@ -74,7 +74,7 @@ final class Ordering implements Progress {
         for (int left = mayBeGone ? Math.min(documentsOfAStep, KEYS_OF_A_STEP * KEYS_ONLY_FOUND) : documentsOfAStep;
                 left > 0 && next != DocumentSet.END; left--) {
             if (!mayBeGone || fields.exists(next)) {
-                ranking.offer(next, options.sortBy == null ? Value.of(matches.order(next)) : fields.sortKey(next, options.sortBy.field()));
+                ranking.offer(next, options.sortBy == null ? Value.of(matches.order(next)) : fields.sortKey(next, options.sortBy.name()));
             }
             next = matches.documents().next(next + 1);
         }

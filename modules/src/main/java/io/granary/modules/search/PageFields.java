@@ -79,7 +79,7 @@ final class PageFields {
             if (document >= 0 && within.contains(document) && fields.exists(document)) {
                 NodeSearch.requireShortReply(call);
                 reply.array((long) BEFORE_VALUES + sources.size());
-                SearchText.reply(reply, key);
+                reply.bulk(key);
                 ValueFrames.write(reply, all ? fields.all(document) : Map.of());
                 sources.forEach(source -> ValueFrames.write(reply, fields.field(document, source)));
                 rows++;

@@ -81,7 +81,7 @@ final class PartialAggregation {
     static void head(ReplyWriter reply, List<String> computed, NeededFields needed, int nearest) {
         for (List<String> names : List.of(computed, needed.sortKeys(), needed.fields())) {
             reply.array(names.size());
-            names.forEach(name -> SearchText.reply(reply, name));
+            names.forEach(name -> reply.bulk(name));
         }
         reply.integer(needed.all() ? 1 : 0);
         reply.integer(nearest);

@@ -2,7 +2,6 @@ package io.granary.modules.search;
 
 import static io.granary.slots.command.CommandFlag.READONLY;
 
-import io.granary.modules.search.expression.NumberText;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.storage.DocumentSet;
@@ -55,7 +54,7 @@ public final class ProfileCommand {
             SearchCommand.execute(call, options.text());
         }
         long tookNanos = call.nanos() - begunNanos;
-        Index index = SearchAccess.find(call, 1, SearchText.of(call.request(), 1) + ": no such index");
+        Index index = SearchAccess.find(call, SearchAccess.noSuchIndex(call));
         write(call.reply(), mark, tookNanos, part(call, index, index.alive(), options));
     }
 
@@ -85,12 +84,7 @@ public final class ProfileCommand {
 
     private static void writeEntries(ReplyWriter reply, long tookNanos, ProfilePart query) {
         reply.status("Total profile time");
-        double tookMs = tookNanos / NANOS_OF_A_MILLISECOND;
-        if (reply.resp3()) {
-            reply.dbl(tookMs);
-        } else {
-            reply.bulk(NumberText.of(tookMs));
-        }
+        InfoCommand.decimal(reply, tookNanos / NANOS_OF_A_MILLISECOND);
         reply.status("Warning");
         reply.status("None");
         reply.status("Iterators profile");

@@ -57,11 +57,15 @@ abstract class RowsReply<R> {
             ReplyForm.warnings(reply, options.timedOut);
             return;
         }
-        int parts = 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0)
-                + (options.noContent ? 0 : 1);
         long mark = reply.buffer().mark();
         reply.integer(total);
-        reply.arrayBefore(mark, 1 + each(rows, this::flat) * parts);
+        reply.arrayBefore(mark, 1 + (each(rows, this::flat) * parts()));
+    }
+
+    /** The number of parts of a row: its key, and what the client asks for. */
+    private int parts() {
+        return 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0)
+                + (options.noContent ? 0 : 1);
     }
 
     /** Writes the rows, and returns their number. */
@@ -74,7 +78,7 @@ abstract class RowsReply<R> {
     }
 
     private void flat(R row) {
-        SearchText.reply(reply, key(row));
+        reply.bulk(key(row));
         facts(row, false);
         if (!options.noContent) {
             long mark = reply.buffer().mark();
@@ -83,11 +87,9 @@ abstract class RowsReply<R> {
     }
 
     private void map(R row) {
-        int parts = 2 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0)
-                + (options.noContent ? 0 : 1);
-        reply.map(parts);
+        reply.map(parts() + 1L);
         reply.status("id");
-        SearchText.reply(reply, key(row));
+        reply.bulk(key(row));
         facts(row, true);
         if (!options.noContent) {
             reply.status("extra_attributes");
@@ -119,7 +121,7 @@ abstract class RowsReply<R> {
         if (value == null) {
             reply.nullBulk();
         } else {
-            SearchText.reply(reply, mark + value.text());
+            reply.bulk(mark + value.text());
         }
     }
 
@@ -137,7 +139,7 @@ abstract class RowsReply<R> {
      * Whether a sort key is shown as a number. As in Redis, a number of a hash is a text if the reply shows all fields as they are stored.
      */
     private boolean isNumber(Value key) {
-        Field field = options.sortBy == null ? null : definition.field(options.sortBy.field());
+        Field field = options.sortBy == null ? null : definition.field(options.sortBy.name());
         return key instanceof Value.Number && (
                 field == null || definition.json() || field.is(Flag.SORTABLE) || options.returned != null || options.noContent);
     }

@@ -46,16 +46,21 @@ final class SearchAccess {
         return exists;
     }
 
-    /** The index in an argument, or the error that this command has for a missing one. */
-    static Index find(SlotCall call, int argument, String refusal) {
+    /** The index in the first argument, or the error that this command has for a missing one. */
+    static Index find(SlotCall call,  String refusal) {
         Indexes indexes = indexes(call);
-        Index index = indexes == null ? null : indexes.find(SearchText.of(call.request(), argument));
+        Index index = indexes == null ? null : indexes.find(SearchText.of(call.request(), 1));
         if (index == null) {
             throw new CommandException(refusal);
         }
         requirePermission(call, index.definition(), false);
         index.use(call.nowMs());
         return index;
+    }
+
+    /** The error of queries for a missing index. */
+    static String noSuchIndex(SlotCall call) {
+        return SearchText.of(call.request(), 1) + ": no such index";
     }
 
     /** Refuses a user who may not read all keys that an index can have, or not write them if {@code written}. */
@@ -66,37 +71,37 @@ final class SearchAccess {
     }
 
     /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */
-    static Index upToDate(SlotCall call, int argument, String refusal) {
-        Index index = upToDateOrUnfit(call, argument, refusal);
+    static Index upToDate(SlotCall call,  String refusal) {
+        Index index = upToDateOrUnfit(call, refusal);
         index.requireDocuments();
         return index;
     }
 
     /** As {@link #upToDate}, but also returns an index that stays empty for lack of memory. */
-    static Index upToDateOrUnfit(SlotCall call, int argument, String refusal) {
+    static Index upToDateOrUnfit(SlotCall call,  String refusal) {
         try {
-            return upToDate(call, argument, refusal, Long.MAX_VALUE);
+            return upToDate(call, refusal, Long.MAX_VALUE);
         } catch (MemoryExhaustedException full) {
             throw IndexMemory.NO_ROOM.equals(full.getMessage()) ? new CommandException(IndexMemory.NO_ROOM) : full;
         }
     }
 
     /** As {@link #upToDate}, but returns an index that is not complete if this takes long, or needs more memory than there is. */
-    static Index soonUpToDate(SlotCall call, int argument, String refusal) {
+    static Index soonUpToDate(SlotCall call,  String refusal) {
         try {
-            return upToDate(call, argument, refusal, INFO_TIMEOUT_MS);
+            return upToDate(call, refusal, INFO_TIMEOUT_MS);
         } catch (MemoryExhaustedException _) {
-            return find(call, argument, refusal);
+            return find(call, refusal);
         }
     }
 
-    private static Index upToDate(SlotCall call, int argument, String refusal, long timeoutMs) {
-        find(call, argument, refusal);
+    private static Index upToDate(SlotCall call,  String refusal, long timeoutMs) {
+        find(call, refusal);
         Indexes indexes = indexes(call);
         long sinceMs = timeoutMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();
         while (indexes != null && (call.nowMs() - sinceMs <= timeoutMs || !indexes.areNew()) && indexes.catchUpForSearch()) {
             call.pause(new CatchingUp(sinceMs));
         }
-        return find(call, argument, refusal);
+        return find(call, refusal);
     }
 }

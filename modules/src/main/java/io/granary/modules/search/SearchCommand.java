@@ -104,7 +104,7 @@ public final class SearchCommand {
             throw new CommandException("No query string provided");
         }
         return progress instanceof Finding finding && SearchAccess.has(call, finding.index())
-                ? finding.index() : SearchAccess.upToDate(call, 1, SearchText.of(call.request(), 1) + ": no such index");
+                ? finding.index() : SearchAccess.upToDate(call, SearchAccess.noSuchIndex(call));
     }
 
     /** A search with KNN between two of its steps. */
@@ -231,9 +231,7 @@ public final class SearchCommand {
     /** The query with the older forms of filters. */
     private Query filtered(Query query) {
         List<Query> parts = new ArrayList<>(List.of(query));
-        for (SearchOptions.Range range : options.ranges) {
-            parts.add(new Query.NumericRange(range.field(), range.min(), range.includesMin(), range.max(), range.includesMax()));
-        }
+        parts.addAll(options.ranges);
         for (SearchOptions.Circle circle : options.circles) {
             GeoUnit unit = GeoUnit.of(circle.unit(), () -> new CommandException("Unknown distance unit " + circle.unit()));
             parts.add(new Query.GeoRadius(circle.field(), circle.longitude(), circle.latitude(), circle.radius() * unit.meters));

@@ -1,6 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.query.Matching;
+import io.granary.modules.search.query.Query;
 import io.granary.modules.search.rows.Step;
 import io.granary.modules.search.rows.StepParser;
 import io.granary.modules.search.schema.Definition;
@@ -27,19 +28,6 @@ final class SearchOptions {
     private static final int DIALECT_OF_ARRAYS = 3;
     private static final int FIRST_POSITION = 1;
 
-    /**
-     * A field that RETURN names.
-     *
-     * @param name that of the reply
-     */
-    record Returned(String source, String name) {}
-
-    /** The field by which the rows are sorted. */
-    record SortBy(String field, boolean descending) {}
-
-    /** FILTER: an older form of a range in the query. */
-    record Range(String field, double min, boolean includesMin, double max, boolean includesMax) {}
-
     /** GEOFILTER: an older form of a circle in the query. */
     record Circle(String field, double longitude, double latitude, double radius, String unit) {}
 
@@ -50,17 +38,18 @@ final class SearchOptions {
     boolean withPayloads;
     boolean withSortKeys;
     boolean explainsScore;
-    final List<Range> ranges = new ArrayList<>();
+    /** FILTER: an older form of a range in the query. */
+    final List<Query.NumericRange> ranges = new ArrayList<>();
     final List<Circle> circles = new ArrayList<>();
     @Nullable List<String> keys;
     @Nullable List<String> inFields;
-    @Nullable List<Returned> returned;
+    @Nullable List<Step.Loaded> returned;
     int slop = -1;
     boolean inOrder;
     @Nullable String language;
     Scorer scorer = Scorer.BM25STD;
     private boolean hasScorer;
-    @Nullable SortBy sortBy;
+    Step.@Nullable SortKey sortBy;
     private boolean hasLimit;
     int offset;
     int rows = ROWS_DEFAULT;
@@ -186,7 +175,7 @@ final class SearchOptions {
             String field = words.take("FILTER", "a field");
             String min = words.take("FILTER", "a number");
             String max = words.take("FILTER", "a number");
-            ranges.add(new Range(field, bound(min), !min.startsWith("("), bound(max), !max.startsWith("(")));
+            ranges.add(new Query.NumericRange(field, bound(min), !min.startsWith("("), bound(max), !max.startsWith("(")));
         } else if (words.take("GEOFILTER")) {
             if (words.left() < 5) {
                 throw new CommandException("GEOFILTER requires 5 arguments");
@@ -209,12 +198,7 @@ final class SearchOptions {
             returned = returned(new Words(words.list("RETURN")));
             noContent |= returned.isEmpty();
         } else if (words.take("SORTBY")) {
-            String field = words.take("SORTBY", "a field");
-            boolean descending = words.take("DESC");
-            if (!descending) {
-                words.take("ASC");
-            }
-            sortBy = new SortBy(field.startsWith("@") ? field.substring(1) : field, descending);
+            sortBy = StepParser.sortKey(words);
             if (words.take("MAX")) {
                 throw new CommandException("SORTBY MAX is not supported by FT.SEARCH");
             }
@@ -289,11 +273,11 @@ final class SearchOptions {
         }
     }
 
-    private static List<Returned> returned(Words words) {
-        List<Returned> fields = new ArrayList<>();
+    private static List<Step.Loaded> returned(Words words) {
+        List<Step.Loaded> fields = new ArrayList<>();
         while (words.hasNext()) {
             String source = words.take("RETURN", "a field");
-            fields.add(new Returned(source, words.take("AS") ? words.take("RETURN", "a name") : source));
+            fields.add(new Step.Loaded(source, words.take("AS") ? words.take("RETURN", "a name") : source));
         }
         return fields;
     }
@@ -327,7 +311,7 @@ final class SearchOptions {
         try {
             return Double.parseDouble(word);
         } catch (NumberFormatException _) {
-            throw new CommandException("Bad arguments for " + option + ": Could not convert argument to expected type");
+            throw Words.invalid(option);
         }
     }
 }

@@ -1,11 +1,11 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.Ranking.Ranked;
-import io.granary.modules.search.SearchOptions.Returned;
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.rows.ExpandedValues;
+import io.granary.modules.search.rows.Step.Loaded;
 import io.granary.modules.search.storage.Scores;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.SlotCall;
@@ -50,7 +50,7 @@ final class SearchReply extends RowsReply<Ranked> {
         for (Ranked row : rows) {
             NodeSearch.requireShortReply(call);
             reply.array(MergedRow.PARTS);
-            SearchText.reply(reply, key(row));
+            reply.bulk(key(row));
             reply.integer(row.document());
             ValueFrames.write(reply, row.key());
             ValueFrames.write(reply, Value.of(matches.order(row.document())));
@@ -85,9 +85,9 @@ final class SearchReply extends RowsReply<Ranked> {
 
     private void write(Map<String, Value> fields) {
         fields.forEach((name, value) -> {
-            SearchText.reply(reply, name);
+            reply.bulk(name);
             if (!options.expands) {
-                SearchText.reply(reply, value.text());
+                reply.bulk(value.text());
             } else if (isPart) {
                 ValueFrames.write(reply, value);
             } else {
@@ -105,7 +105,7 @@ final class SearchReply extends RowsReply<Ranked> {
     @Override
     int fields(Ranked row) {
         Map<String, Value> fields = new LinkedHashMap<>();
-        List<Returned> returned = options.returned;
+        List<Loaded> returned = options.returned;
         if (returned != null) {
             returned(row, returned, fields);
             write(fields);
@@ -113,7 +113,7 @@ final class SearchReply extends RowsReply<Ranked> {
         }
         matches.distances().forEach((name, distance) -> add(fields, name, distance, row));
         if (options.sortBy != null && row.key() != null) {
-            String name = options.sortBy.field();
+            String name = options.sortBy.name();
             Value stored = found.hasArrays() ? found.shownKey(row.document(), name) : found.stored(row.document(), name);
             fields.putIfAbsent(name, shown(name, stored == null ? row.key() : stored));
         }
@@ -134,17 +134,17 @@ final class SearchReply extends RowsReply<Ranked> {
         }
     }
 
-    private void returned(Ranked row, List<Returned> returned, Map<String, Value> fields) {
+    private void returned(Ranked row, List<Loaded> returned, Map<String, Value> fields) {
         matches.distances().forEach((name, distance) ->
             returned.stream().filter(each -> each.source().equals(name)).forEach(each -> add(fields, each.name(), distance, row)));
         if (options.sortBy != null) {
-            String sorted = options.sortBy.field();
+            String sorted = options.sortBy.name();
             returned.stream().filter(each -> each.source().equals(sorted)).forEach(each -> add(fields, each, row));
         }
         returned.forEach(each -> add(fields, each, row));
     }
 
-    private void add(Map<String, Value> fields, Returned returned, Ranked row) {
+    private void add(Map<String, Value> fields, Loaded returned, Ranked row) {
         Value value = fields.containsKey(returned.name()) || isHidden(returned.source())
                 ? null : found.field(row.document(), returned.source());
         if (value != null) {

@@ -3,7 +3,7 @@ package io.granary.modules.search;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** Arguments and replies as strings in which each character is one byte. */
 public final class SearchText {
@@ -17,10 +17,12 @@ public final class SearchText {
         if (request.length(argument) > BYTES_MAX) {
             throw new CommandException("ERR an argument of a search has more than " + BYTES_MAX + " bytes");
         }
-        return new String(request.toBytes(argument), StandardCharsets.ISO_8859_1);
+        return request.toText(argument);
     }
 
-    static void reply(ReplyWriter reply, String text) {
-        reply.bulk(text.getBytes(StandardCharsets.ISO_8859_1));
+    /** Writes an array of texts. */
+    static void reply(ReplyWriter reply, List<String> texts) {
+        reply.array(texts.size());
+        texts.forEach(reply::bulk);
     }
 }

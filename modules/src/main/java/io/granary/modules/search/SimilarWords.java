@@ -45,7 +45,7 @@ final class SimilarWords {
                 reply.array(3);
                 reply.bulk("TERM");
             }
-            SearchText.reply(reply, word);
+            reply.bulk(word);
             reply.array(suggestions.size());
             suggestions.entrySet().stream()
                     .sorted(Map.Entry.<String, Integer>comparingByValue(Comparator.reverseOrder())
@@ -57,12 +57,12 @@ final class SimilarWords {
     private static void suggestion(ReplyWriter reply, String word, double score) {
         if (reply.resp3()) {
             reply.map(1);
-            SearchText.reply(reply, word);
+            reply.bulk(word);
             reply.dbl(score);
         } else {
             reply.array(2);
             reply.bulk(NumberText.of(score));
-            SearchText.reply(reply, word);
+            reply.bulk(word);
         }
     }
 }

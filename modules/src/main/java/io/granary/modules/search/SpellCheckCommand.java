@@ -57,7 +57,7 @@ public final class SpellCheckCommand implements Progress {
     }
 
     private static SpellCheckCommand begin(SlotCall call) {
-        Index index = SearchAccess.upToDate(call, 1, IndexCommands.UNKNOWN_TO_DROP);
+        Index index = SearchAccess.upToDate(call, IndexCommands.UNKNOWN_TO_DROP);
         SpellCheckOptions options = SpellCheckOptions.parse(call.request(), name -> DictionaryCommands.words(call, name));
         Map<String, Query.Word> all = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
         all.keySet().removeIf(word -> options.excluded().contains(word) || SpellCheck.isKnown(index.words(), index.alive(), word));
@@ -102,7 +102,7 @@ public final class SpellCheckCommand implements Progress {
             String word = asked.getKey();
             if (SpellCheck.isKnown(index.words(), within, word)) {
                 reply.array(1);
-                SearchText.reply(reply, word);
+                reply.bulk(word);
                 continue;
             }
             SpellCheck check = new SpellCheck(index.words(), within, asked.getValue(), options.changes());
@@ -111,10 +111,10 @@ public final class SpellCheckCommand implements Progress {
             }
             Map<String, Integer> found = check.found();
             reply.array(2 + 2L * found.size());
-            SearchText.reply(reply, word);
+            reply.bulk(word);
             reply.integer(found.size());
             found.forEach((each, documents) -> {
-                SearchText.reply(reply, each);
+                reply.bulk(each);
                 reply.integer(documents);
             });
         }

@@ -39,7 +39,7 @@ public final class SynonymCommands {
     private SynonymCommands() {}
 
     private static void update(SlotCall call) {
-        Index index = SearchAccess.find(call, 1, IndexCommands.UNKNOWN);
+        Index index = SearchAccess.find(call, IndexCommands.UNKNOWN);
         Synonyms changed = add(call.request(), index.words().synonyms());
         new CatalogWriter(call).put(Catalog.SYNONYMS + index.definition().name(), Catalog.encode(changed.pairs()));
         call.reply().ok();
@@ -60,7 +60,7 @@ public final class SynonymCommands {
     }
 
     private static void dump(SlotCall call) {
-        write(call.reply(), SearchAccess.find(call, 1, IndexCommands.UNKNOWN).words().synonyms());
+        write(call.reply(), SearchAccess.find(call, IndexCommands.UNKNOWN).words().synonyms());
     }
 
     /** Writes the reply of FT.SYNDUMP. */
@@ -68,9 +68,8 @@ public final class SynonymCommands {
         Map<String, List<String>> groups = synonyms.groups();
         reply.map(groups.size());
         groups.forEach((word, names) -> {
-            SearchText.reply(reply, word);
-            reply.array(names.size());
-            names.forEach(name -> SearchText.reply(reply, name));
+            reply.bulk(word);
+            SearchText.reply(reply, names);
         });
     }
 }

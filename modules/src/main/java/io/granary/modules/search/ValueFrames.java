@@ -25,11 +25,11 @@ final class ValueFrames {
         switch (value) {
             case null -> reply.nullBulk();
             case Value.Number(double number) -> reply.bulk(NUMBER + Double.toString(number));
-            case Value.Text(String text) -> SearchText.reply(reply, TEXT + text);
+            case Value.Text(String text) -> reply.bulk(TEXT + text);
             case Value.Json(String text, Value first) -> {
                 reply.array(3);
                 reply.integer(JSON);
-                SearchText.reply(reply, text);
+                reply.bulk(text);
                 write(reply, first);
             }
             case Value.Items items -> {
@@ -80,7 +80,7 @@ final class ValueFrames {
     static void write(ReplyWriter reply, Map<String, Value> fields) {
         reply.array(2L * fields.size());
         fields.forEach((name, value) -> {
-            SearchText.reply(reply, name);
+            reply.bulk(name);
             write(reply, value);
         });
     }

@@ -71,14 +71,19 @@ public final class StepParser {
     static List<SortKey> sortKeys(Words words) {
         List<SortKey> keys = new ArrayList<>();
         while (words.hasNext()) {
-            String name = Step.name(words.take("SORTBY", "a field"));
-            boolean descending = words.take("DESC");
-            if (!descending) {
-                words.take("ASC");
-            }
-            keys.add(new SortKey(name, descending));
+            keys.add(sortKey(words));
         }
         return keys;
+    }
+
+    /** Takes {@code field [ASC | DESC]}. */
+    public static SortKey sortKey(Words words) {
+        String name = Step.name(words.take("SORTBY", "a field"));
+        boolean descending = words.take("DESC");
+        if (!descending) {
+            words.take("ASC");
+        }
+        return new SortKey(name, descending);
     }
 
     /** Takes the numbers after LIMIT. They are lowered so that their sum is an {@code int}: no index has more documents. */

@@ -107,16 +107,11 @@ public record Field(
     }
 
     private static double weight(Words words) {
-        String word = words.take("weight", "a number");
-        try {
-            double weight = Double.parseDouble(word);
-            if (weight >= 0 && weight < Double.POSITIVE_INFINITY) {
-                return weight;
-            }
-        } catch (NumberFormatException _) {
-            // refused below
+        double weight = words.decimal("weight");
+        if (weight < 0 || weight == Double.POSITIVE_INFINITY) {
+            throw Words.invalid("weight");
         }
-        throw new CommandException("Bad arguments for weight: Could not convert argument to expected type");
+        return weight;
     }
 
     private static void requireMatcher(Words words) {

@@ -2,7 +2,6 @@ package io.granary.modules.search.schema;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,7 +28,7 @@ public final class Words {
             if (bytes > BYTES_MAX) {
                 throw TOO_LONG;
             }
-            words.add(new String(request.toBytes(i), StandardCharsets.ISO_8859_1));
+            words.add(request.toText(i));
         }
         return new Words(words);
     }
@@ -88,7 +87,7 @@ public final class Words {
         } catch (NumberFormatException _) {
             // refused below
         }
-        throw new CommandException("Bad arguments for " + option + ": Could not convert argument to expected type");
+        throw invalid(option);
     }
 
     /** Takes a number that belongs to an option. */
@@ -102,7 +101,12 @@ public final class Words {
         } catch (NumberFormatException _) {
             // refused below
         }
-        throw new CommandException("Bad arguments for " + option + ": Could not convert argument to expected type");
+        throw invalid(option);
+    }
+
+    /** The error for a word that is not a valid number for its option. */
+    public static CommandException invalid(String option) {
+        return new CommandException("Bad arguments for " + option + ": Could not convert argument to expected type");
     }
 
     /** Takes a list: the number of its words, and then the words. */
