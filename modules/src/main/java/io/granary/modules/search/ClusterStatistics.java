@@ -28,13 +28,10 @@ public final class ClusterStatistics {
         ScoredQuery scored = ScoredQuery.of(call.request());
         DocumentSet counting = index.within(slots);
         Corpus corpus = Corpus.collecting(counting == index.alive() ? null : counting);
-        index.words().corpus(corpus);
-        try {
+        with(corpus, index, () -> {
             ParsedQuery query = new SearchCommand(call, index, scored.options(), slots).parse(scored.text());
             index.find(new ParsedQuery(query.filter(), null, query.matching()), new DocumentSet(0), scored.options().scorer);
-        } finally {
-            index.words().corpus(null);
-        }
+        });
         call.reply().bulk(encode(corpus));
     }
 
@@ -46,6 +43,12 @@ public final class ClusterStatistics {
             words.add(Integer.toString(count));
         });
         return Catalog.encode(words);
+    }
+
+    private static Corpus decode(String sum) {
+        Corpus corpus = Corpus.sum();
+        add(sum, corpus);
+        return corpus;
     }
 
     private static void add(String text, Corpus corpus) {
@@ -71,24 +74,19 @@ public final class ClusterStatistics {
 
     /** Writes the highest score of a node. */
     static void writeHighest(SlotCall call, Index index, SlotSet slots, String sum) {
-        Corpus corpus = Corpus.sum();
-        add(sum, corpus);
+        Corpus corpus = decode(sum);
         ScoredQuery scored = ScoredQuery.of(call.request());
-        index.words().corpus(corpus);
-        try {
+        with(corpus, index, () -> {
             SearchCommand search = new SearchCommand(call, index, scored.options(), slots);
             ParsedQuery query = search.parse(scored.text());
             index.find(new ParsedQuery(query.filter(), null, query.matching()), search.within(), scored.options().scorer);
-        } finally {
-            index.words().corpus(null);
-        }
+        });
         call.reply().bulk(Double.toString(corpus.highestHere()));
     }
 
     /** Adds the highest score of all nodes to the sum. */
     public static String withHighest(String sum, List<Frame> parts) {
-        Corpus corpus = Corpus.sum();
-        add(sum, corpus);
+        Corpus corpus = decode(sum);
         corpus.highest(parts.stream().mapToDouble(part -> Double.parseDouble(part.text())).max().orElse(0));
         return encode(corpus);
     }
@@ -97,10 +95,12 @@ public final class ClusterStatistics {
     static void with(String statistics, Index index, Runnable search) {
         if (statistics.equals(NONE)) {
             search.run();
-            return;
+        } else {
+            with(decode(statistics), index, search);
         }
-        Corpus corpus = Corpus.sum();
-        add(statistics, corpus);
+    }
+
+    private static void with(Corpus corpus, Index index, Runnable search) {
         index.words().corpus(corpus);
         try {
             search.run();

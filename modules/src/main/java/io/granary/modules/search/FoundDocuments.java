@@ -4,8 +4,6 @@ import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.rows.Documents;
-import io.granary.modules.search.schema.Field;
-import io.granary.modules.search.schema.Field.Flag;
 import io.granary.modules.search.storage.DocumentSet;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -107,8 +105,7 @@ final class FoundDocuments implements Documents {
 
     @Override
     public boolean isSortable(String name) {
-        Field field = index.definition().field(name);
-        return fields.isComputed(name) || (field != null && field.is(Flag.SORTABLE));
+        return fields.isComputed(name) || index.definition().isSortable(name);
     }
 
     @Override

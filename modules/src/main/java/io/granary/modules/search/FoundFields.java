@@ -74,8 +74,7 @@ final class FoundFields {
 
     /** Whether the name is that of the key, the score or a distance. */
     boolean isComputed(String name) {
-        return name.equals(Documents.KEY) || name.equals(Documents.SCORE) || name.equals(Fields.MATCHED_TERMS)
-                || matches.distances().containsKey(name);
+        return Documents.UNSTORED.contains(name) || matches.distances().containsKey(name);
     }
 
     private @Nullable Value computed(int document, String name) {

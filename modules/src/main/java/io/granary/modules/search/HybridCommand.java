@@ -99,20 +99,12 @@ public final class HybridCommand {
             DocumentSet found = merged.documents();
             for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
                 NodeSearch.requireShortReply(call);
-                reply.array(MergedHybrid.PARTS + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
+                reply.array((long) MergedHybrid.PARTS + needed.entries());
                 reply.bulk(index.key(document));
                 reply.integer(document);
                 ValueFrames.write(reply, textOrders.get(document));
                 ValueFrames.write(reply, distances.get(document));
-                for (String name : needed.sortKeys()) {
-                    ValueFrames.write(reply, documents.sortKey(document, name));
-                }
-                for (String name : needed.fields()) {
-                    ValueFrames.write(reply, documents.field(document, name));
-                }
-                if (needed.all()) {
-                    ValueFrames.write(reply, documents.all(document));
-                }
+                ValueFrames.write(reply, needed, documents, document);
             }
             reply.arrayBefore(mark, MergedAggregations.ENTRIES - 1 + (long) found.count());
         }

@@ -45,11 +45,7 @@ record IndexFigures(long documents, long end, long words, long bytes, long curso
 
     /** The figures of all nodes together. */
     static IndexFigures sum(List<Frame> parts) {
-        IndexFigures sum = read(parts.getFirst());
-        for (Frame part : parts.subList(1, parts.size())) {
-            sum = sum.plus(read(part));
-        }
-        return sum;
+        return parts.stream().map(IndexFigures::read).reduce(IndexFigures::plus).orElseThrow();
     }
 
     private static IndexFigures read(Frame frame) {

@@ -1,6 +1,5 @@
 package io.granary.modules.search;
 
-import io.granary.modules.search.expression.Fields;
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.rows.AggregateReply;
 import io.granary.modules.search.rows.Aggregation;
@@ -8,13 +7,10 @@ import io.granary.modules.search.rows.Aggregation.Outcome;
 import io.granary.modules.search.rows.Cursor;
 import io.granary.modules.search.rows.Cursors;
 import io.granary.modules.search.rows.DividedSteps;
-import io.granary.modules.search.rows.Documents;
 import io.granary.modules.search.rows.MergedDocuments;
 import io.granary.modules.search.rows.MergedDocuments.Merged;
 import io.granary.modules.search.rows.NeededFields;
 import io.granary.modules.search.schema.Definition;
-import io.granary.modules.search.schema.Field;
-import io.granary.modules.search.schema.Field.Flag;
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
@@ -213,13 +209,7 @@ public final class MergedAggregations implements AutoCloseable {
             if (!(frame instanceof Frame.Array(var items)) || !(ValueFrames.read(items.getFirst()) instanceof Value.Number(double place))) {
                 throw ValueFrames.malformed();
             }
-            int end = 1 + needed.sortKeys().size() + needed.fields().size();
-            if (items.size() != end + (needed.all() ? 1 : 0)) {
-                throw ValueFrames.malformed();
-            }
-            List<@Nullable Value> values = new ArrayList<>();
-            items.subList(1, end).forEach(each -> values.add(ValueFrames.read(each)));
-            return new Placed(place, new Merged(values, needed.all() ? ValueFrames.fields(items.getLast()) : Map.of()));
+            return new Placed(place, ValueFrames.read(items, 1, needed));
         }
     }
 
@@ -237,18 +227,6 @@ public final class MergedAggregations implements AutoCloseable {
         if (most.nearest != PartialSearch.NO_NEAREST && merged.size() > most.nearest) {
             merged = merged.subList(0, (int) most.nearest);
         }
-        List<String> computed = most.computed;
-        return new MergedDocuments(
-                merged, computed, most.needed, !definition.json(),
-                name -> computed.contains(name) || (!grouped && (isOfDocument(name) || definition.field(name) != null)),
-                name -> computed.contains(name) || (!grouped && (isOfDocument(name) || isSortable(definition.field(name)))), unread);
-    }
-
-    static boolean isOfDocument(String name) {
-        return name.equals(Documents.KEY) || name.equals(Documents.SCORE) || name.equals(Fields.MATCHED_TERMS);
-    }
-
-    static boolean isSortable(@Nullable Field field) {
-        return field != null && field.is(Flag.SORTABLE);
+        return new MergedDocuments(merged, most.computed, most.needed, definition, grouped, unread);
     }
 }

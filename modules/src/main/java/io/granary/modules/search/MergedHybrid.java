@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -49,19 +48,16 @@ public final class MergedHybrid {
      * @param text its order in the search for words; null if this has not found it
      * @param vector its distance; null if the search for vectors has not found it
      */
-    private record Found(
-            String key, long number, @Nullable Value text, @Nullable Value vector, List<@Nullable Value> values, Map<String, Value> all) {
+    private record Found(String key, long number, @Nullable Value text, @Nullable Value vector, Merged fields) {
 
         static Found of(Frame frame, NeededFields needed) {
-            int end = PARTS + needed.sortKeys().size() + needed.fields().size();
-            if (!(frame instanceof Frame.Array(var items)) || items.size() != end + (needed.all() ? 1 : 0)) {
+            if (!(frame instanceof Frame.Array(var items))) {
                 throw ValueFrames.malformed();
             }
-            List<@Nullable Value> values = new ArrayList<>();
-            items.subList(PARTS, end).forEach(each -> values.add(ValueFrames.read(each)));
+            Merged fields = ValueFrames.read(items, PARTS, needed);
             return new Found(
-                    items.get(0).text(), ValueFrames.number(items.get(1)), ValueFrames.read(items.get(2)),
-                    ValueFrames.read(items.get(3)), values, needed.all() ? ValueFrames.fields(items.getLast()) : Map.of());
+                    items.get(0).text(), ValueFrames.number(items.get(1)), ValueFrames.read(items.get(2)), ValueFrames.read(items.get(3)),
+                    fields);
         }
     }
 
@@ -104,18 +100,13 @@ public final class MergedHybrid {
     private MergedDocuments documents(List<Found> found, Matches merged, NeededFields needed) {
         List<Merged> rows = IntStream.range(0, found.size()).filter(merged.documents()::contains).boxed()
                 .sorted(Comparator.comparingDouble(merged::order))
-                .map(each -> new Merged(values(found.get(each), each, merged, needed), found.get(each).all)).toList();
-        List<String> computed = List.copyOf(merged.distances().keySet());
-        return new MergedDocuments(
-                rows, computed, needed, !definition.json(),
-                name -> computed.contains(name) || MergedAggregations.isOfDocument(name) || definition.field(name) != null,
-                name -> computed.contains(name) || MergedAggregations.isOfDocument(name)
-                        || MergedAggregations.isSortable(definition.field(name)), 0);
+                .map(each -> new Merged(values(found.get(each), each, merged, needed), found.get(each).fields.all())).toList();
+        return new MergedDocuments(rows, List.copyOf(merged.distances().keySet()), needed, definition, false, 0);
     }
 
     /** The values that a node has sent, with the scores of all nodes. */
     private static List<@Nullable Value> values(Found found, int document, Matches merged, NeededFields needed) {
-        List<@Nullable Value> values = new ArrayList<>(found.values);
+        List<@Nullable Value> values = new ArrayList<>(found.fields.values());
         for (int i = 0; i < values.size(); i++) {
             int ofSortKeys = needed.sortKeys().size();
             String name = i < ofSortKeys ? needed.sortKeys().get(i) : needed.fields().get(i - ofSortKeys);

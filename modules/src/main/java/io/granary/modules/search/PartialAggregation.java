@@ -64,13 +64,9 @@ final class PartialAggregation {
         head(reply, documents.computed(), needed, nearest == null ? PartialSearch.NO_NEAREST : nearest.count());
         long read = NodeRows.read(steps.atNodes(), documents, share, call.random(), pause, (document, _) -> {
             NodeSearch.requireShortReply(call);
-            reply.array(1L + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
+            reply.array(1L + needed.entries());
             ValueFrames.write(reply, Value.of(byDistance ? matches.order(document) : document));
-            needed.sortKeys().forEach(name -> ValueFrames.write(reply, documents.sortKey(document, name)));
-            needed.fields().forEach(name -> ValueFrames.write(reply, documents.field(document, name)));
-            if (needed.all()) {
-                ValueFrames.write(reply, documents.all(document));
-            }
+            ValueFrames.write(reply, needed, documents, document);
             count[0]++;
         });
         reply.integer(read - count[0]);
@@ -79,10 +75,9 @@ final class PartialAggregation {
 
     /** Writes what stands before the rows. */
     static void head(ReplyWriter reply, List<String> computed, NeededFields needed, int nearest) {
-        for (List<String> names : List.of(computed, needed.sortKeys(), needed.fields())) {
-            reply.array(names.size());
-            names.forEach(name -> reply.bulk(name));
-        }
+        SearchText.reply(reply, computed);
+        SearchText.reply(reply, needed.sortKeys());
+        SearchText.reply(reply, needed.fields());
         reply.integer(needed.all() ? 1 : 0);
         reply.integer(nearest);
     }

@@ -87,11 +87,7 @@ record ProfilePart(String type, long documents, List<ProfilePart> parts) {
 
     /** The sum of what several nodes have sent for the same query. */
     static ProfilePart sum(List<Frame> nodes) {
-        ProfilePart sum = read(nodes.getFirst().items(), new int[1]);
-        for (Frame node : nodes.subList(1, nodes.size())) {
-            sum = sum.plus(read(node.items(), new int[1]));
-        }
-        return sum;
+        return nodes.stream().map(node -> read(node.items(), new int[1])).reduce(ProfilePart::plus).orElseThrow();
     }
 
     private static ProfilePart read(List<Frame> entries, int[] next) {

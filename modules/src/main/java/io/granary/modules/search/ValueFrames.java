@@ -1,9 +1,13 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.rows.Documents;
+import io.granary.modules.search.rows.MergedDocuments.Merged;
+import io.granary.modules.search.rows.NeededFields;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,6 +101,29 @@ final class ValueFrames {
             }
         }
         return fields;
+    }
+
+    /** Writes the {@link NeededFields#entries} of a document. */
+    static void write(ReplyWriter reply, NeededFields needed, Documents documents, int document) {
+        for (String name : needed.sortKeys()) {
+            write(reply, documents.sortKey(document, name));
+        }
+        for (String name : needed.fields()) {
+            write(reply, documents.field(document, name));
+        }
+        if (needed.all()) {
+            write(reply, documents.all(document));
+        }
+    }
+
+    /** Reads the {@link NeededFields#entries} of a document, which are the items of its row from {@code first} on. */
+    static Merged read(List<Frame> items, int first, NeededFields needed) {
+        if (items.size() != first + needed.entries()) {
+            throw malformed();
+        }
+        List<@Nullable Value> values = new ArrayList<>();
+        items.subList(first, first + needed.sortKeys().size() + needed.fields().size()).forEach(each -> values.add(read(each)));
+        return new Merged(values, needed.all() ? fields(items.getLast()) : Map.of());
     }
 
     static CommandException malformed() {

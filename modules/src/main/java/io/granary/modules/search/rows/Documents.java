@@ -1,8 +1,10 @@
 package io.granary.modules.search.rows;
 
+import io.granary.modules.search.expression.Fields;
 import io.granary.modules.search.expression.Value;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The documents that a query has found. A step reads their fields when it needs them, from the keys or from the index. */
@@ -13,6 +15,9 @@ public interface Documents {
 
     /** The name of the field with a document's score. */
     String SCORE = "__score";
+
+    /** The names of the values that each document has, but that are no fields of its key. */
+    Set<String> UNSTORED = Set.of(KEY, SCORE, Fields.MATCHED_TERMS);
 
     /** What {@link #next} returns after the last document. */
     int END = -1;

@@ -1,6 +1,5 @@
 package io.granary.modules.search.rows;
 
-import io.granary.modules.search.expression.Fields;
 import io.granary.modules.search.expression.MissingValueException;
 import io.granary.modules.search.rows.Step.Loaded;
 import io.granary.slots.command.RowMemory;
@@ -19,9 +18,6 @@ import java.util.stream.IntStream;
  * @param all whether the steps have {@code LOAD *}
  */
 public record LateFields(List<Step> early, List<Loaded> fields, boolean all) {
-
-    /** These are no fields of a key. */
-    private static final Set<String> COMPUTED = Set.of(Documents.KEY, Documents.SCORE, Fields.MATCHED_TERMS);
 
     public static LateFields of(List<Step> steps) {
         if (steps.stream().anyMatch(Step.GroupBy.class::isInstance)) {
@@ -50,7 +46,7 @@ public record LateFields(List<Step> early, List<Loaded> fields, boolean all) {
             if (step instanceof Step.Apply apply) {
                 used.add(apply.name());
             } else if (step instanceof Step.Load load) {
-                load.fields().stream().filter(field -> COMPUTED.contains(field.source())).map(Loaded::name).forEach(used::add);
+                load.fields().stream().filter(field -> Documents.UNSTORED.contains(field.source())).map(Loaded::name).forEach(used::add);
             }
         }
         return used;

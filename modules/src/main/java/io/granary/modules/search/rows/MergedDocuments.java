@@ -1,13 +1,13 @@
 package io.granary.modules.search.rows;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.schema.Definition;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The documents or groups that several nodes have sent, with the fields that the steps need. */
@@ -22,9 +22,8 @@ public final class MergedDocuments implements Documents {
     private final List<String> computed;
     private final Map<String, Integer> sortKeys = new HashMap<>();
     private final Map<String, Integer> fields = new HashMap<>();
-    private final boolean hashes;
-    private final Predicate<String> known;
-    private final Predicate<String> sortable;
+    private final Definition definition;
+    private final boolean grouped;
     private final long unread;
     private int next;
 
@@ -38,18 +37,15 @@ public final class MergedDocuments implements Documents {
 
     /**
      * @param needed what the rows have
-     * @param known the names of {@link #isKnown}
-     * @param sortable the names of {@link #isSortable}
+     * @param grouped whether the rows are groups, which have only the computed values
      * @param unread the number of further documents that the nodes have read
      */
     public MergedDocuments(
-            List<Merged> rows, List<String> computed, NeededFields needed, boolean hashes, Predicate<String> known,
-            Predicate<String> sortable, long unread) {
+            List<Merged> rows, List<String> computed, NeededFields needed, Definition definition, boolean grouped, long unread) {
         this.rows = rows;
         this.computed = computed;
-        this.hashes = hashes;
-        this.known = known;
-        this.sortable = sortable;
+        this.definition = definition;
+        this.grouped = grouped;
         this.unread = unread;
         needed.sortKeys().forEach(name -> sortKeys.put(name, sortKeys.size()));
         needed.fields().forEach(name -> fields.put(name, sortKeys.size() + fields.size()));
@@ -118,7 +114,7 @@ public final class MergedDocuments implements Documents {
 
     @Override
     public boolean areHashes() {
-        return hashes;
+        return !definition.json();
     }
 
     @Override
@@ -128,12 +124,12 @@ public final class MergedDocuments implements Documents {
 
     @Override
     public boolean isKnown(String name) {
-        return known.test(name);
+        return computed.contains(name) || (!grouped && (UNSTORED.contains(name) || definition.field(name) != null));
     }
 
     @Override
     public boolean isSortable(String name) {
-        return sortable.test(name);
+        return computed.contains(name) || (!grouped && (UNSTORED.contains(name) || definition.isSortable(name)));
     }
 
     @Override

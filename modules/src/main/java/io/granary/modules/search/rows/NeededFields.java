@@ -43,6 +43,11 @@ public record NeededFields(List<String> sortKeys, List<String> fields, boolean a
         return new NeededFields(List.copyOf(known), List.copyOf(loaded), all);
     }
 
+    /** The number of entries that a node sends for these fields of a document. */
+    public int entries() {
+        return sortKeys.size() + fields.size() + (all ? 1 : 0);
+    }
+
     /** The names whose values a step computes with. */
     static List<String> named(Step step) {
         List<String> named = new ArrayList<>();

@@ -237,6 +237,12 @@ public record Definition(
         return null;
     }
 
+    /** Whether the schema has a SORTABLE field with this name. */
+    public boolean isSortable(String fieldName) {
+        Field field = field(fieldName);
+        return field != null && field.is(Field.Flag.SORTABLE);
+    }
+
     /** Whether one of these fields has INDEXEMPTY; for null, one of the TEXT fields. */
     public boolean indexesEmpty(@Nullable List<String> names) {
         return fields.stream().filter(field -> field.is(Field.Flag.INDEXEMPTY))
