@@ -14,7 +14,6 @@ import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.document.TextWriter.Layout;
 import io.granary.modules.json.path.JsonPath;
-import io.granary.modules.json.path.Matches;
 import io.granary.modules.json.path.PathParser;
 import io.granary.modules.json.path.PathSearch;
 import io.granary.slots.command.Arguments;
@@ -98,7 +97,7 @@ public final class JsonArrayCommands {
         }
 
         @Override
-        public long apply(JsonEdit edit, long at, int match) {
+        public long apply(JsonEdit edit, long at) {
             Document document = edit.document();
             long count = document.count(at);
             long before = index < 0 ? index + count : Math.min(index, count);
@@ -113,7 +112,7 @@ public final class JsonArrayCommands {
         JsonPath path = PathParser.parse(call, 2);
         long start = JsonArguments.integer(call, 3);
         long stop = JsonArguments.integer(call, 4);
-        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at, _) -> keepRange(edit, at, start, stop))
+        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at) -> keepRange(edit, at, start, stop))
                 .reply(call, EXPECTED);
     }
 
@@ -143,7 +142,7 @@ public final class JsonArrayCommands {
         boolean formatted = call.argc() > 3 && call.is(2, "FORMAT");
         JsonReply.Format format = formatted ? format(call) : JsonReply.Format.STRINGS;
         int pathArg = formatted ? 4 : 2;
-        JsonPath path = call.argc() > pathArg ? PathParser.parse(call, pathArg) : JsonPath.LEGACY_ROOT;
+        JsonPath path = PathParser.parseOrRoot(call, pathArg);
         long index = call.argc() > pathArg + 1 && Arguments.isInteger(call.request(), pathArg + 1)
                 ? Arguments.integer(call.request(), pathArg + 1) : -1;
         if (path.legacy() && format != JsonReply.Format.STRINGS) {
@@ -151,7 +150,7 @@ public final class JsonArrayCommands {
         }
         try (NativeBytes popped = new NativeBytes()) {
             JsonUpdate update = new JsonUpdate(call, path, JsonType.ARRAY, "json.arrpop",
-                    (edit, at, _) -> take(edit, at, index, popped));
+                    (edit, at) -> take(edit, at, index, popped));
             Document values = new Document().at(popped);
             if (path.legacy()) {
                 reply(call, values, update.result(update.last(EXPECTED)), format);
@@ -222,15 +221,8 @@ public final class JsonArrayCommands {
                 call.reply().integer(indexOf(document, array, searched, start, stop));
                 return;
             }
-            Matches matches = PathSearch.all(document, path);
-            call.reply().array(matches.size());
-            for (int i = 0; i < matches.size(); i++) {
-                if (document.type(matches.value(i)) == JsonType.ARRAY) {
-                    call.reply().integer(indexOf(document, matches.value(i), searched, start, stop));
-                } else {
-                    call.reply().nullBulk();
-                }
-            }
+            JsonReply.numbers(
+                    call, document, PathSearch.all(document, path), JsonType.ARRAY, at -> indexOf(document, at, searched, start, stop));
         }
     }
 

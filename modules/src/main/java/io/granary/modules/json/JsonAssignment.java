@@ -10,6 +10,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 
@@ -165,7 +166,8 @@ final class JsonAssignment {
         try (JsonEdit edit = new JsonEdit(call, keyArg, record, 1); NativeBytes member = new NativeBytes()) {
             edit.select(matches, 0);
             edit.enter(matches.value());
-            JsonMerge.member(name, value.bytes(), member);
+            new DocumentBuilder(member).string(Layouts.nativeCopy(name), 0, name.length);
+            member.append(value.bytes().segment(), 0, value.bytes().length());
             edit.replace(edit.document().end(matches.value()), 0, member, 0, member.length(), 1);
             edit.commit(event);
         }

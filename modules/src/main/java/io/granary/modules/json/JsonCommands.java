@@ -8,6 +8,7 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.modules.json.JsonAssignment.When;
 import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.path.JsonPath;
 import io.granary.modules.json.path.Matches;
 import io.granary.modules.json.path.PathParser;
@@ -150,13 +151,9 @@ public final class JsonCommands {
 
     // -- JSON.DEL and JSON.CLEAR
 
-    private static JsonPath pathOrRoot(SlotCall call) {
-        return call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
-    }
-
     private static void del(SlotCall call) {
         long record = JsonValue.toWrite(call, 1);
-        JsonPath path = pathOrRoot(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         if (record == SlotStore.NONE) {
             call.reply().integer(0);
             return;
@@ -210,12 +207,12 @@ public final class JsonCommands {
             throw Errors.wrongArity("json.clear");
         }
         long record = JsonValue.require(call, 1);
-        JsonPath path = pathOrRoot(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         JsonValue.Selection selection = JsonValue.select(call, 1, record, path, true);
         Matches matches = selection.matches();
         int[] outermost = matches.outermostFromTheEnd();
         try (JsonEdit edit = new JsonEdit(call, 1, selection.record(), outermost.length); NativeBytes zero = new NativeBytes()) {
-            JsonMerge.zero(zero);
+            new DocumentBuilder(zero).integer(0);
             for (int match : outermost) {
                 edit.select(matches, match);
                 long at = matches.value();

@@ -40,21 +40,9 @@ public final class JsonKind extends ByteKind {
     @Override
     public void digest(SlotStore store, long record, ValueDigest digest) {
         try (NativeBytes text = new NativeBytes()) {
-            write(store, record, text);
+            write(JsonValue.document(store, record, store.newTrees()), text);
             digest.ordered(text.segment(), 0, text.length());
         }
-    }
-
-    private static void write(SlotStore store, long record, NativeBytes text) {
-        Document document = new Document();
-        if (store.isLarge(record)) {
-            ByteTree tree = store.newTrees().bytes();
-            tree.open(store, store.head(record));
-            document.at(tree);
-        } else {
-            document.at(store.memory(), store.valueOffset(record), store.valueLength(record));
-        }
-        write(document, text);
     }
 
     /**
@@ -123,7 +111,7 @@ public final class JsonKind extends ByteKind {
             return;
         }
         try (NativeBytes text = new NativeBytes()) {
-            write(store, record, text);
+            write(new Document().at(tree), text);
             effects.request(store, record, 4, "JSON.SET")
                     .arg("$").argCopy(text.segment(), 0, text.length());
         }

@@ -3,10 +3,9 @@ package io.granary.modules.json;
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.JsonType;
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 
-/** Makes new values from others: merged ones (RFC 7396), members, and the number 0. */
+/** Merges a patch into a value (RFC 7396). */
 final class JsonMerge {
 
     private JsonMerge() {}
@@ -57,16 +56,5 @@ final class JsonMerge {
             }
             name = document.end(value);
         }
-    }
-
-    /** Appends a member. */
-    static void member(byte[] name, NativeBytes value, NativeBytes into) {
-        new DocumentBuilder(into).string(Layouts.nativeCopy(name), 0, name.length);
-        into.append(value.segment(), 0, value.length());
-    }
-
-    /** Appends the number 0. */
-    static void zero(NativeBytes into) {
-        new DocumentBuilder(into).integer(0);
     }
 }

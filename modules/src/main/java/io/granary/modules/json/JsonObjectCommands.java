@@ -35,12 +35,8 @@ public final class JsonObjectCommands {
 
     private JsonObjectCommands() {}
 
-    private static JsonPath path(SlotCall call) {
-        return call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
-    }
-
     private static void keys(SlotCall call) {
-        JsonPath path = path(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         Document document = JsonValue.toRead(call, 1);
         if (path.legacy()) {
             long first = document == null ? -1 : PathSearch.first(document, path);
@@ -76,7 +72,7 @@ public final class JsonObjectCommands {
     }
 
     private static void length(SlotCall call) {
-        JsonPath path = path(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         Document document = JsonValue.toRead(call, 1);
         if (document == null && !path.legacy()) {
             throw NO_OBJECT;

@@ -68,10 +68,6 @@ public final class JsonReadCommands {
 
     private JsonReadCommands() {}
 
-    private static JsonPath pathOrRoot(SlotCall call) {
-        return call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
-    }
-
     // -- JSON.GET
 
     /** The arguments of JSON.GET after the key. */
@@ -131,7 +127,7 @@ public final class JsonReadCommands {
     private static void get(SlotCall call) {
         if (call.argc() == 2 || (call.argc() == 3 && call.request().length(2) > OPTION_BYTES_MAX)) {
             // The most common case by far: there are no options.
-            JsonPath path = pathOrRoot(call);
+            JsonPath path = PathParser.parseOrRoot(call, 2);
             Document document = JsonValue.toRead(call, 1);
             if (document == null) {
                 call.reply().nullBulk();
@@ -228,7 +224,7 @@ public final class JsonReadCommands {
     }
 
     private static void type(SlotCall call) {
-        JsonPath path = pathOrRoot(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         Document document = JsonValue.toRead(call, 1);
         ReplyWriter reply = call.reply();
         if (document == null || path.legacy()) {
@@ -257,7 +253,7 @@ public final class JsonReadCommands {
     }
 
     private static void resp(SlotCall call) {
-        JsonPath path = pathOrRoot(call);
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         Document document = JsonValue.toRead(call, 1);
         if (document == null) {
             call.reply().nullBulk();
@@ -293,7 +289,7 @@ public final class JsonReadCommands {
     }
 
     private static void memory(SlotCall call) {
-        JsonPath path = call.argc() > 3 ? PathParser.parse(call, 3) : JsonPath.LEGACY_ROOT;
+        JsonPath path = PathParser.parseOrRoot(call, 3);
         Document document = JsonValue.toRead(call, 2);
         if (path.legacy()) {
             long first = document == null ? 0 : require(PathSearch.first(document, path));

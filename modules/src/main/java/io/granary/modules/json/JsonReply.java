@@ -79,7 +79,7 @@ public final class JsonReply {
      * Replies the lengths of the strings or arrays at a path, which argument 2 may contain. {@code otherType} is an error for old paths.
      */
     static void lengths(SlotCall call, JsonType type, CommandException otherType) {
-        JsonPath path = call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
+        JsonPath path = PathParser.parseOrRoot(call, 2);
         Document document = JsonValue.toRead(call, 1);
         if (document == null) {
             if (!path.legacy()) {
@@ -125,21 +125,15 @@ public final class JsonReply {
     }
 
     private static void container(ReplyWriter reply, Document document, long at) {
-        boolean object = document.type(at) == JsonType.OBJECT;
-        if (object) {
+        if (document.type(at) == JsonType.OBJECT) {
             reply.map(document.count(at));
         } else {
             reply.array(document.count(at));
         }
         long end = document.end(at);
-        for (long next = document.first(at); next != end; ) {
-            long value = next;
-            if (object) {
-                string(reply, document, next);
-                value = document.end(next);
-            }
-            expanded(reply, document, value);
-            next = document.end(value);
+        for (long next = document.first(at); next != end; next = document.end(next)) {
+            // The name of a member is a string before its value.
+            expanded(reply, document, next);
         }
     }
 

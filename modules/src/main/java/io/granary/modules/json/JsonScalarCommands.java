@@ -68,7 +68,7 @@ public final class JsonScalarCommands {
                 }
 
                 @Override
-                public long apply(JsonEdit edit, long at, int match) {
+                public long apply(JsonEdit edit, long at) {
                     try (JsonArguments added = new JsonArguments(call, argument, argument + 1)) {
                         return join(edit, at, new Document().at(added.bytes()), joined);
                     }
@@ -98,7 +98,7 @@ public final class JsonScalarCommands {
 
     private static void toggle(SlotCall call) {
         JsonPath path = PathParser.parse(call, 2);
-        JsonUpdate update = new JsonUpdate(call, path, JsonType.BOOLEAN, "json.toggle", (edit, at, _) -> {
+        JsonUpdate update = new JsonUpdate(call, path, JsonType.BOOLEAN, "json.toggle", (edit, at) -> {
             boolean value = !edit.document().isTrue(at);
             try (NativeBytes changed = new NativeBytes()) {
                 new DocumentBuilder(changed).bool(value);

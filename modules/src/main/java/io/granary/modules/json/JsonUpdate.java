@@ -33,7 +33,7 @@ final class JsonUpdate {
         }
 
         /** Changes the value at a position of the edited document; returns the number for the reply. */
-        long apply(JsonEdit edit, long at, int match);
+        long apply(JsonEdit edit, long at);
     }
 
     /**
@@ -62,7 +62,7 @@ final class JsonUpdate {
             for (int match : order) {
                 edit.select(matches, match);
                 if (document.type(matches.value()) == type) {
-                    results[match] = change.apply(edit, matches.value(), match);
+                    results[match] = change.apply(edit, matches.value());
                 }
             }
             edit.commit(event);

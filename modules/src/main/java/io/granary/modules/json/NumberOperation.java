@@ -12,72 +12,53 @@ import java.math.BigInteger;
  * above 2^63 - 1, a result that does not fit is a double.
  */
 enum NumberOperation {
-    ADD {
-        @Override
-        long ofIntegers(long left, long right) {
-            return Math.addExact(left, right);
-        }
-
-        @Override
-        BigInteger ofLarge(BigInteger left, BigInteger right) {
-            return left.add(right);
-        }
-
-        @Override
-        double ofDoubles(double left, double right) {
-            return left + right;
-        }
-    },
-    MULTIPLY {
-        @Override
-        long ofIntegers(long left, long right) {
-            return Math.multiplyExact(left, right);
-        }
-
-        @Override
-        BigInteger ofLarge(BigInteger left, BigInteger right) {
-            return left.multiply(right);
-        }
-
-        @Override
-        double ofDoubles(double left, double right) {
-            return left * right;
-        }
-    },
-    POWER {
-        @Override
-        long ofIntegers(long left, long right) {
-            if (right < 0 || right > EXPONENT_MAX) {
-                throw new ArithmeticException("no exponent");
-            }
-            boolean isSmall = left >= -1 && left <= 1;
-            // Of the powers of -1, 0 and 1, only it matters whether the exponent is odd. All others are too large from 2^64 on.
-            return Math.powExact(left, (int) (right <= Long.SIZE ? right : isSmall ? 2 - right % 2 : Long.SIZE));
-        }
-
-        @Override
-        BigInteger ofLarge(BigInteger left, BigInteger right) {
-            if (right.signum() < 0 || right.bitLength() > Integer.SIZE) {
-                throw new ArithmeticException("no exponent");
-            }
-            // One of them is large: the other is the only one that may be 0 or 1.
-            return left.pow(right.min(BigInteger.TWO).intValue());
-        }
-
-        @Override
-        double ofDoubles(double left, double right) {
-            return RoundedMath.pow(left, right);
-        }
-    };
+    ADD,
+    MULTIPLY,
+    POWER;
 
     private static final long EXPONENT_MAX = 0xFFFFFFFFL;
 
     /** Throws an {@link ArithmeticException} if the result has more than 64 bits. */
-    abstract long ofIntegers(long left, long right);
+    private long ofIntegers(long left, long right) {
+        return switch (this) {
+            case ADD -> Math.addExact(left, right);
+            case MULTIPLY -> Math.multiplyExact(left, right);
+            case POWER -> power(left, right);
+        };
+    }
 
-    abstract BigInteger ofLarge(BigInteger left, BigInteger right);
+    private BigInteger ofLarge(BigInteger left, BigInteger right) {
+        return switch (this) {
+            case ADD -> left.add(right);
+            case MULTIPLY -> left.multiply(right);
+            case POWER -> power(left, right);
+        };
+    }
 
-    abstract double ofDoubles(double left, double right);
+    private double ofDoubles(double left, double right) {
+        return switch (this) {
+            case ADD -> left + right;
+            case MULTIPLY -> left * right;
+            case POWER -> RoundedMath.pow(left, right);
+        };
+    }
+
+    private static long power(long left, long right) {
+        if (right < 0 || right > EXPONENT_MAX) {
+            throw new ArithmeticException("no exponent");
+        }
+        boolean isSmall = left >= -1 && left <= 1;
+        // Of the powers of -1, 0 and 1, only it matters whether the exponent is odd. All others are too large from 2^64 on.
+        return Math.powExact(left, (int) (right <= Long.SIZE ? right : isSmall ? 2 - (right % 2) : Long.SIZE));
+    }
+
+    private static BigInteger power(BigInteger left, BigInteger right) {
+        if (right.signum() < 0 || right.bitLength() > Integer.SIZE) {
+            throw new ArithmeticException("no exponent");
+        }
+        // One of them is large: the other is the only one that may be 0 or 1.
+        return left.pow(right.min(BigInteger.TWO).intValue());
+    }
 
     /**
      * Adds the result for two numbers of documents to another document.

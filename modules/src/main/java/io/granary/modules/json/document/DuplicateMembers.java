@@ -3,7 +3,6 @@ package io.granary.modules.json.document;
 import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.LONG;
 
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 
@@ -105,19 +104,10 @@ final class DuplicateMembers {
     private long entry(MemorySegment names, long entries, long hash, long at) {
         for (long i = hash & (entries - 1); ; i = (i + 1) & (entries - 1)) {
             long entry = names.get(LONG, i * Long.BYTES);
-            if (entry == 0 || ((entry ^ hash) >>> Integer.SIZE == 0 && isSameName(at, entry & POSITION))) {
+            if (entry == 0 || ((entry ^ hash) >>> Integer.SIZE == 0 && document.compareText(at, document, entry & POSITION) == 0)) {
                 return i * Long.BYTES;
             }
         }
-    }
-
-    private boolean isSameName(long at, long other) {
-        document.text(at);
-        long offset = document.textOffset();
-        int length = document.textLength();
-        document.text(other);
-        return length == document.textLength()
-                && Layouts.equal(document.textMemory(), offset, document.textMemory(), document.textOffset(), length);
     }
 
     private void keepLast(NativeBytes object, long first, MemorySegment names, long entries) {

@@ -1,5 +1,7 @@
 package io.granary.modules.json.document;
 
+import java.util.Arrays;
+
 /**
  * The binary form of a value. All numbers are little-endian.
  *
@@ -65,26 +67,20 @@ public final class Form {
     private static final JsonType[] TYPES = new JsonType[256];
 
     static {
-        fill(0, SHORT_STRING, JsonType.INTEGER);
-        fill(SHORT_STRING, NULL, JsonType.STRING);
+        Arrays.fill(TYPES, 0, SHORT_STRING, JsonType.INTEGER);
+        Arrays.fill(TYPES, SHORT_STRING, NULL, JsonType.STRING);
         TYPES[NULL] = JsonType.NULL;
-        fill(FALSE, STRING, JsonType.BOOLEAN);
-        fill(STRING, ARRAY, JsonType.STRING);
-        fill(ARRAY, OBJECT, JsonType.ARRAY);
-        fill(OBJECT, DECIMAL + 1, JsonType.OBJECT);
-        fill(DECIMAL + 1, INTEGER + 1, JsonType.NUMBER);
-        fill(INTEGER + 1, UNSIGNED + 1, JsonType.INTEGER);
+        Arrays.fill(TYPES, FALSE, STRING, JsonType.BOOLEAN);
+        Arrays.fill(TYPES, STRING, ARRAY, JsonType.STRING);
+        Arrays.fill(TYPES, ARRAY, OBJECT, JsonType.ARRAY);
+        Arrays.fill(TYPES, OBJECT, DECIMAL + 1, JsonType.OBJECT);
+        Arrays.fill(TYPES, DECIMAL + 1, INTEGER + 1, JsonType.NUMBER);
+        Arrays.fill(TYPES, INTEGER + 1, UNSIGNED + 1, JsonType.INTEGER);
         TYPES[SHORT_NUMBERS] = JsonType.ARRAY;
-        fill(NEGATIVE, TYPES.length, JsonType.INTEGER);
+        Arrays.fill(TYPES, NEGATIVE, TYPES.length, JsonType.INTEGER);
     }
 
     private Form() {}
-
-    private static void fill(int from, int to, JsonType type) {
-        for (int i = from; i < to; i++) {
-            TYPES[i] = type;
-        }
-    }
 
     /** The type of a value with this first byte, or null if no value has it. */
     static JsonType type(int form) {

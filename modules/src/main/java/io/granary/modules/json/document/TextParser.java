@@ -431,21 +431,21 @@ public final class TextParser {
         if (!Character.isHighSurrogate((char) first)) {
             return first;
         }
-        if (peek() != '\\') {
-            at = Math.min(end, at + 1);
-            throw error(at == end ? "EOF while parsing a string" : "unexpected end of hex escape");
-        }
-        at++;
-        if (peek() != 'u') {
-            at = Math.min(end, at + 1);
-            throw error(at == end ? "EOF while parsing a string" : "unexpected end of hex escape");
-        }
-        at++;
+        continueEscape('\\');
+        continueEscape('u');
         int second = hex();
         if (!Character.isLowSurrogate((char) second)) {
             throw error("lone leading surrogate in hex escape");
         }
         return Character.toCodePoint((char) first, (char) second);
+    }
+
+    private void continueEscape(char expected) {
+        if (peek() != expected) {
+            at = Math.min(end, at + 1);
+            throw error(at == end ? "EOF while parsing a string" : "unexpected end of hex escape");
+        }
+        at++;
     }
 
     private int hex() {

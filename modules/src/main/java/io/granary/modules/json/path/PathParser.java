@@ -64,6 +64,11 @@ public final class PathParser {
         return parse(request.toBytes(argument), call.settings().streamed());
     }
 
+    /** As {@link #parse(SlotCall, int)}, for an optional argument. */
+    public static JsonPath parseOrRoot(SlotCall call, int argument) {
+        return call.argc() > argument ? parse(call, argument) : JsonPath.LEGACY_ROOT;
+    }
+
     /**
      * Parses a path.
      *
