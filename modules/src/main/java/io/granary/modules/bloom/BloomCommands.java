@@ -9,6 +9,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 
 import io.granary.modules.sketch.ChunkedKind;
+import io.granary.modules.sketch.SketchValue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -54,7 +55,7 @@ public final class BloomCommands {
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
                 .since(FeatureLevel.V0_6_0),
-        Command.of("BF.EXISTS", "key item:string", BloomCommands::exists)
+        Command.of("BF.EXISTS", "key item:string", BloomCommands::replyWhich)
                 .doc("1.0.0", "O(K) where K is the number of hashes.", "Tells whether an item may be in a Bloom filter.")
                 .flags(READONLY, FAST)
                 .keys(RO),
@@ -77,7 +78,7 @@ public final class BloomCommands {
         FilterOptions options = FilterOptions.ofReserve(call);
         long record = call.lookupWrite(1);
         if (record != SlotStore.NONE) {
-            throw BloomValue.isIn(call, record) ? new CommandException("ERR item exists") : Errors.WRONG_TYPE;
+            throw SketchValue.isIn(call, record, ValueType.BLOOM) ? new CommandException("ERR item exists") : Errors.WRONG_TYPE;
         }
         options.create(call);
         call.changed(1, null);
@@ -85,12 +86,12 @@ public final class BloomCommands {
     }
 
     private static void addOne(SlotCall call) {
-        addItems(call, FilterOptions.defaults(2));
+        addItems(call, FilterOptions.defaults());
     }
 
     private static void addMany(SlotCall call) {
         long mark = call.reply().buffer().mark();
-        call.reply().arrayBefore(mark, addItems(call, FilterOptions.defaults(2)));
+        call.reply().arrayBefore(mark, addItems(call, FilterOptions.defaults()));
     }
 
     private static void insert(SlotCall call) {
@@ -178,10 +179,6 @@ public final class BloomCommands {
 
     // -- look-ups
 
-    private static void exists(SlotCall call) {
-        replyWhich(call);
-    }
-
     private static void existMany(SlotCall call) {
         call.reply().array(call.argc() - 2L);
         replyWhich(call);
@@ -190,7 +187,7 @@ public final class BloomCommands {
     /** Replies for each item whether it may be in the filters. No item is in a key of another type. */
     private static void replyWhich(SlotCall call) {
         long record = call.lookupRead(1);
-        BloomValue value = BloomValue.isIn(call, record) ? BloomValue.of(call, record) : null;
+        BloomValue value = SketchValue.isIn(call, record, ValueType.BLOOM) ? BloomValue.of(call, record) : null;
         ItemHash item = new ItemHash();
         for (int i = 2; i < call.argc(); i++) {
             if (value != null) {

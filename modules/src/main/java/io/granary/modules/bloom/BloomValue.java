@@ -30,10 +30,6 @@ final class BloomValue {
         return new BloomValue(call, SketchValue.require(call, record, ValueType.BLOOM, NOT_FOUND));
     }
 
-    static boolean isIn(SlotCall call, long record) {
-        return SketchValue.isIn(call, record, ValueType.BLOOM);
-    }
-
     /** A header for {@link #create}. It has no filters yet. */
     static ChainHeader newHeader(SlotCall call) {
         return new ChainHeader(call.buffer(SketchValue.HEADER_BUFFER));

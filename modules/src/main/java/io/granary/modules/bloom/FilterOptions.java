@@ -37,9 +37,9 @@ final class FilterOptions {
     private int items;
 
     /** The options of BF.ADD and BF.MADD, which have none. */
-    static FilterOptions defaults(int items) {
+    static FilterOptions defaults() {
         FilterOptions options = new FilterOptions();
-        options.items = items;
+        options.items = 2;
         return options;
     }
 

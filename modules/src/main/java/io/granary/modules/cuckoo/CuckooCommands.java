@@ -241,7 +241,7 @@ public final class CuckooCommands {
 
     private static CuckooFilter filterToChange(SlotCall call, String missing) {
         long record = call.lookupWrite(1);
-        if (!CuckooFilter.isIn(call, record)) {
+        if (!SketchValue.isIn(call, record, ValueType.CUCKOO)) {
             throw new CommandException(missing);
         }
         return new CuckooFilter(call, record);
@@ -266,7 +266,7 @@ public final class CuckooCommands {
 
     private static @Nullable CuckooFilter filterToRead(SlotCall call) {
         long record = call.lookupRead(1);
-        return CuckooFilter.isIn(call, record) ? new CuckooFilter(call, record) : null;
+        return SketchValue.isIn(call, record, ValueType.CUCKOO) ? new CuckooFilter(call, record) : null;
     }
 
     private static void existMany(SlotCall call) {

@@ -48,10 +48,6 @@ final class CuckooFilter {
         return new CuckooHeader(call.buffer(SketchValue.HEADER_BUFFER));
     }
 
-    static boolean isIn(SlotCall call, long record) {
-        return SketchValue.isIn(call, record, ValueType.CUCKOO);
-    }
-
     CuckooHeader header() {
         return header;
     }

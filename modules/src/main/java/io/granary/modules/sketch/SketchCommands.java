@@ -1,7 +1,5 @@
 package io.granary.modules.sketch;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-
 import io.granary.resp.Request;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeyVisitor;
@@ -25,8 +23,7 @@ public final class SketchCommands {
     /** A letter of an argument in lower case; 0 after its end. */
     public static char letter(SlotCall call, int argument, int index) {
         Request request = call.request();
-        return index < request.length(argument)
-                ? Character.toLowerCase((char) request.bytes().get(BYTE, (long) request.offset(argument) + index)) : 0;
+        return index < request.length(argument) ? Character.toLowerCase((char) request.at(argument, index)) : 0;
     }
 
     /** The keys of a merge whose number of sources is wrong. The command looks at its destination before it refuses this number. */

@@ -106,7 +106,7 @@ final class SeriesReply {
         if (text == null) {
             reply.nullBulk();
         } else {
-            reply.bulk(SeriesArguments.bytes(text));
+            reply.bulk(text);
         }
     }
 }

@@ -93,13 +93,12 @@ final class AddOptions {
     }
 
     private static boolean begins(Request request, int argument, String option) {
-        int offset = request.offset(argument);
         for (int i = 0; i < option.length(); i++) {
-            if (request.bytes().get(BYTE, (long) offset + i) != option.charAt(i)) {
+            if (request.at(argument, i) != option.charAt(i)) {
                 return false;
             }
         }
-        return request.bytes().get(BYTE, (long) offset + option.length()) == 0;
+        return request.at(argument, option.length()) == 0;
     }
 
     /** An argument as a number between two others. Any other argument throws an error with the given text. */

@@ -102,17 +102,13 @@ public final class VectorNameCommands {
     private static void requireBound(SlotCall call, int argument, String refusal) {
         boolean open = call.is(argument, "-") || call.is(argument, "+");
         if (!open && (call.request().length(argument) < 2
-                || (!isIncluded(call.request(), argument) && first(call.request(), argument) != '('))) {
+                || (!isIncluded(call.request(), argument) && call.request().at(argument, 0) != '('))) {
             throw new CommandException(refusal);
         }
     }
 
-    private static int first(Request request, int argument) {
-        return request.bytes().get(Layouts.BYTE, request.offset(argument));
-    }
-
     private static boolean isIncluded(Request request, int argument) {
-        return first(request, argument) == '[';
+        return request.at(argument, 0) == '[';
     }
 
     private static boolean seekStart(Request request, VectorGraph graph, NameOrder names) {

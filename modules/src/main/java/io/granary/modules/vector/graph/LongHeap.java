@@ -43,17 +43,13 @@ final class LongHeap {
         long least = numbers[0];
         long last = numbers[--size];
         if (size > 0) {
-            sink(last);
+            replaceLeast(last);
         }
         return least;
     }
 
     /** Removes the least number, and adds another one. */
     void replaceLeast(long number) {
-        sink(number);
-    }
-
-    private void sink(long number) {
         int at = 0;
         for (int child = 1; child < size; child = 2 * at + 1) {
             if (child + 1 < size && numbers[child + 1] < numbers[child]) {
