@@ -14,10 +14,6 @@ final class Numbers {
 
     /** The number, or NaN if the text is none. */
     static double parse(String text) {
-        if (text.isEmpty() || text.length() > LENGTH_MAX) {
-            return Double.NaN;
-        }
-        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        return DoubleParser.parse(Layouts.nativeCopy(bytes), 0, bytes.length);
+        return text.length() > LENGTH_MAX ? Double.NaN : DoubleParser.parse(text);
     }
 }

@@ -16,10 +16,4 @@ import org.jspecify.annotations.Nullable;
  */
 public record WordOptions(
         Predicate<String> isStopWord, boolean verbatim, @Nullable List<String> fields, @Nullable Integer slop, boolean inOrder,
-        Predicate<@Nullable List<String>> indexesEmpty) {
-
-    /** The options of a command without any. */
-    public static WordOptions of(Predicate<String> isStopWord) {
-        return new WordOptions(isStopWord, false, null, null, false, _ -> false);
-    }
-}
+        Predicate<@Nullable List<String>> indexesEmpty) {}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.modules.search.query.ParsedQuery;
+import io.granary.modules.search.query.PlainWords;
 import io.granary.modules.search.query.QueryParser;
 import io.granary.modules.search.query.WordOptions;
 import io.granary.modules.search.storage.DocumentSet;
@@ -50,7 +51,7 @@ class NearestSearchTest {
             }
             Index index = Objects.requireNonNull(indexes.find("i"));
             ParsedQuery query = QueryParser.parse("@t:{x}=>[KNN 4 @v $v]",
-                    Map.of("v", new String(vector(0), StandardCharsets.ISO_8859_1)), 2, WordOptions.of(index.stopWords()));
+                    Map.of("v", new String(vector(0), StandardCharsets.ISO_8859_1)), 2, PlainWords.without(index.stopWords()));
             NearestSearch search = Objects.requireNonNull(index.findNearest(query, index.alive(), null));
             int steps = 0;
             while (!search.step()) {

@@ -71,7 +71,7 @@ class QueryParserTest {
         for (int i = 0; i < parameters.length; i += 2) {
             values.put(parameters[i], parameters[i + 1]);
         }
-        return QueryParser.parse(query, values, dialect, WordOptions.of(QueryParserTest::isStopWord));
+        return QueryParser.parse(query, values, dialect, PlainWords.without(QueryParserTest::isStopWord));
     }
 
     private static Query parse(String query, String... parameters) {
@@ -316,7 +316,7 @@ class QueryParserTest {
     @Test
     void theWordsOfParametersCountForTheLimit() {
         Map<String, String> parameters = Map.of("p", "a ".repeat(QueryText.WORDS_MAX / 4));
-        WordOptions options = WordOptions.of(STOP_WORDS::contains);
+        WordOptions options = PlainWords.without(STOP_WORDS::contains);
         assertInstanceOf(And.class, QueryParser.parse("$p $p $p", parameters, 2, options).filter());
         assertEquals("Query has more than 65536 words",
                 assertThrows(CommandException.class, () -> QueryParser.parse("$p $p $p $p", parameters, 2, options)).text());

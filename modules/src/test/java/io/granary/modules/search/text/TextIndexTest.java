@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.modules.search.query.Matching;
+import io.granary.modules.search.query.PlainWords;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.QueryParser;
 import io.granary.modules.search.query.WordOptions;
@@ -60,7 +61,7 @@ class TextIndexTest {
     }
 
     private static Query parse(String query) {
-        return QueryParser.parse(bytes(query), Map.of(), 2, WordOptions.of(StopWords.DEFAULT)).filter();
+        return QueryParser.parse(bytes(query), Map.of(), 2, PlainWords.without(StopWords.DEFAULT)).filter();
     }
 
     private DocumentSet set(Query query) {
