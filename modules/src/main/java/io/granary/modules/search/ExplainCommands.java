@@ -14,7 +14,8 @@ public final class ExplainCommands {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.EXPLAIN", "index:string query:string [DIALECT dialect:integer]", SearchAccess.anywhere((SlotCall call) -> explain(call, false)))
+        Command.of("FT.EXPLAIN", "index:string query:string [DIALECT dialect:integer]",
+                SearchAccess.anywhere((SlotCall call) -> explain(call, false)))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood.")
                 .flags(READONLY)

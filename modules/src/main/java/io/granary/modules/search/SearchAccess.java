@@ -47,7 +47,7 @@ final class SearchAccess {
     }
 
     /** The index in the first argument, or the error that this command has for a missing one. */
-    static Index find(SlotCall call,  String refusal) {
+    static Index find(SlotCall call, String refusal) {
         Indexes indexes = indexes(call);
         Index index = indexes == null ? null : indexes.find(SearchText.of(call.request(), 1));
         if (index == null) {
@@ -71,14 +71,14 @@ final class SearchAccess {
     }
 
     /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */
-    static Index upToDate(SlotCall call,  String refusal) {
+    static Index upToDate(SlotCall call, String refusal) {
         Index index = upToDateOrUnfit(call, refusal);
         index.requireDocuments();
         return index;
     }
 
     /** As {@link #upToDate}, but also returns an index that stays empty for lack of memory. */
-    static Index upToDateOrUnfit(SlotCall call,  String refusal) {
+    static Index upToDateOrUnfit(SlotCall call, String refusal) {
         try {
             return upToDate(call, refusal, Long.MAX_VALUE);
         } catch (MemoryExhaustedException full) {
@@ -87,7 +87,7 @@ final class SearchAccess {
     }
 
     /** As {@link #upToDate}, but returns an index that is not complete if this takes long, or needs more memory than there is. */
-    static Index soonUpToDate(SlotCall call,  String refusal) {
+    static Index soonUpToDate(SlotCall call, String refusal) {
         try {
             return upToDate(call, refusal, INFO_TIMEOUT_MS);
         } catch (MemoryExhaustedException _) {
@@ -95,7 +95,7 @@ final class SearchAccess {
         }
     }
 
-    private static Index upToDate(SlotCall call,  String refusal, long timeoutMs) {
+    private static Index upToDate(SlotCall call, String refusal, long timeoutMs) {
         find(call, refusal);
         Indexes indexes = indexes(call);
         long sinceMs = timeoutMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();

@@ -465,7 +465,11 @@ public final class Indexes implements KeyFollower {
         return scans.areDone() && replacement.begin(memory().fixedRoomBytes(), nowMs);
     }
 
-    /** Takes a step to free what is left of former documents, if {@code needed} holds for an index. Returns whether there is more to do. */
+    /**
+     * Takes a step to free what is left of former documents, if an index needs it. Returns whether there is more to do.
+     *
+     * @param needed whether to begin with an index
+     */
     boolean sweep(Predicate<Index> needed) {
         return sweep(needed, indexes.size());
     }
