@@ -1,8 +1,6 @@
 package io.granary.modules.search.query;
 
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.DoubleParser;
-import java.nio.charset.StandardCharsets;
 
 /** Reads numbers as Redis does, with {@code inf} and {@code +inf}. */
 final class Numbers {

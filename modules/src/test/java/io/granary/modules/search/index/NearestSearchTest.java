@@ -6,7 +6,6 @@ import io.granary.modules.WithModules;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.PlainWords;
 import io.granary.modules.search.query.QueryParser;
-import io.granary.modules.search.query.WordOptions;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.slots.transcript.InProcess;
 import java.nio.ByteBuffer;

@@ -8,7 +8,6 @@ import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.PlainWords;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.QueryParser;
-import io.granary.modules.search.query.WordOptions;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Scores;
