@@ -15,19 +15,7 @@ import java.util.Locale;
 import java.util.function.ObjLongConsumer;
 
 /** The subcommands of DEBUG that read all data, or save and reload it. They hold all locks meanwhile. */
-final class DebugData {
-
-    private final Persistence persistence;
-    private final AofReload aof;
-    private final NodeCondition condition;
-    private final NodeLog log;
-
-    DebugData(Persistence persistence, AofReload aof, NodeCondition condition, NodeLog log) {
-        this.aof = aof;
-        this.condition = condition;
-        this.persistence = persistence;
-        this.log = log;
-    }
+record DebugData(Persistence persistence, AofReload aof, NodeCondition condition, NodeLog log) {
 
     void digest(NodeCall call) {
         Keyspace keyspace = call.keyspace();

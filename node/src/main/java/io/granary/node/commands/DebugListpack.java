@@ -14,17 +14,11 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /** The subcommands of DEBUG about packed encodings. */
-final class DebugListpack {
+record DebugListpack(NodeLog log) {
 
     /** Redis refuses thresholds from this value on. It is slightly less than 4 GB. */
     private static final long THRESHOLD_MAX = (1L << 32) - (1 << 20);
     private static final int SHOWN_BYTES_MAX = 40;
-
-    private final NodeLog log;
-
-    DebugListpack(NodeLog log) {
-        this.log = log;
-    }
 
     /** Checks a size and ignores it, because lists have no plain nodes here. */
     static void acceptThreshold(NodeCall call) {

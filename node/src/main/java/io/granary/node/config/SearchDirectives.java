@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The directives about searches, and their present values. They have the names of Redis 8. */
-public final class SearchDirectives {
+public record SearchDirectives(Configuration configuration) {
     static final String DIALECT = "search-default-dialect";
     static final String SCORER = "search-default-scorer";
     static final String TIMEOUT = "search-timeout";
@@ -37,12 +37,6 @@ public final class SearchDirectives {
                     .effective(),
             number(AGGREGATE_ROWS, -1, Long.MAX_VALUE, -1,
                     "The maximum number of rows that `FT.AGGREGATE` returns; -1 for no limit.").effective());
-
-    private final Configuration configuration;
-
-    public SearchDirectives(Configuration configuration) {
-        this.configuration = configuration;
-    }
 
     public void onChange(ChangeListener action) {
         configuration.choice(ON_TIMEOUT).onChange(action);

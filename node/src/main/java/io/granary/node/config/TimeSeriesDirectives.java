@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The defaults for new time series, and their present values. They have the names of Redis 8. */
-public final class TimeSeriesDirectives {
+public record TimeSeriesDirectives(Configuration configuration) {
 
     private static final String RETENTION = "ts-retention-policy";
     private static final String DUPLICATES = "ts-duplicate-policy";
@@ -37,12 +37,6 @@ public final class TimeSeriesDirectives {
                     "The default `CHUNK_SIZE`, rounded down to a multiple of 8. It is only reported.").effective(),
             choice(ENCODING, "compressed", "The `ENCODING` of the series that `ts-compaction-policy` creates. It is only reported.",
                     "compressed", "uncompressed").effective());
-
-    private final Configuration configuration;
-
-    public TimeSeriesDirectives(Configuration configuration) {
-        this.configuration = configuration;
-    }
 
     public void onChange(ChangeListener action) {
         Stream.of(RETENTION, IGNORED_TIME, CHUNK_BYTES).forEach(name -> configuration.number(name).onChange(action));

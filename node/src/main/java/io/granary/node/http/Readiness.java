@@ -13,29 +13,12 @@ import java.util.function.Supplier;
  * Checks whether clients can use the node: it has loaded its data, its cluster is up, a replica is in sync with its primary, and no other
  * site has replaced its data. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve
  * its slots. For the same reason, a primary with slots or without a cluster is ready during its JIT warm-up.
+ *
+ * @param view the cluster view; null without a cluster
+ * @param choosesRole whether the node is still on its way into the cluster of its seeds
  */
-public final class Readiness {
-
-    private final NodeCondition condition;
-    private final Problems problems;
-    private final Supplier<ClusterView> view;
-    private final BooleanSupplier choosesRole;
-    private final Shutdown shutdown;
-
-    /**
-     * Creates the check.
-     *
-     * @param view the cluster view; null without a cluster
-     * @param choosesRole whether the node is still on its way into the cluster of its seeds
-     */
-    public Readiness(
-            NodeCondition condition, Problems problems, Supplier<ClusterView> view, BooleanSupplier choosesRole, Shutdown shutdown) {
-        this.condition = condition;
-        this.problems = problems;
-        this.view = view;
-        this.choosesRole = choosesRole;
-        this.shutdown = shutdown;
-    }
+public record Readiness(
+        NodeCondition condition, Problems problems, Supplier<ClusterView> view, BooleanSupplier choosesRole, Shutdown shutdown) {
 
     /** The reason why the node is not ready; empty if it is. */
     String reason() {

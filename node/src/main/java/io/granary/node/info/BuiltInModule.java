@@ -1,5 +1,7 @@
 package io.granary.node.info;
 
+import static io.granary.node.client.ReplyFields.field;
+
 import io.granary.resp.ReplyWriter;
 import java.util.List;
 
@@ -22,12 +24,9 @@ public record BuiltInModule(String name, int version) {
         reply.array(ALL.size());
         for (BuiltInModule module : ALL) {
             reply.map(4);
-            reply.bulk("name");
-            reply.bulk(module.name());
-            reply.bulk("ver");
-            reply.integer(module.version());
-            reply.bulk("path");
-            reply.bulk("");
+            field(reply, "name", module.name());
+            field(reply, "ver", module.version());
+            field(reply, "path", "");
             reply.bulk("args");
             reply.array(0);
         }

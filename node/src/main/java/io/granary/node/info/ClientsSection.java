@@ -9,25 +9,9 @@ import io.granary.slots.keyspace.KeyspaceStats;
 import java.util.function.IntSupplier;
 
 /** {@code # Clients}: who is connected. */
-public final class ClientsSection implements InfoSection {
-
-    private final ClientRegistry registry;
-    private final NodeCondition condition;
-    private final LongSetting clientsMax;
-    private final Tracking tracking;
-    private final IntSupplier clusterLinks;
-    private final KeyspaceStats keyspace;
-
-    public ClientsSection(
-            ClientRegistry registry, NodeCondition condition, LongSetting clientsMax, Tracking tracking,
-            IntSupplier clusterLinks, KeyspaceStats keyspace) {
-        this.registry = registry;
-        this.condition = condition;
-        this.clientsMax = clientsMax;
-        this.tracking = tracking;
-        this.clusterLinks = clusterLinks;
-        this.keyspace = keyspace;
-    }
+public record ClientsSection(
+        ClientRegistry registry, NodeCondition condition, LongSetting clientsMax, Tracking tracking, IntSupplier clusterLinks,
+        KeyspaceStats keyspace) implements InfoSection {
 
     @Override
     public String heading() {

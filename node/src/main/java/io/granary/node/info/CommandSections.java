@@ -4,6 +4,8 @@ import io.granary.node.config.Percentiles;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoWriter.Part;
+import io.granary.node.info.SmallSections.Section;
+import io.granary.node.info.SmallSections.Shown;
 import io.granary.node.metrics.LatencyHistogram;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.system.FixedPoint;
@@ -14,48 +16,19 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** {@code # Commandstats}, {@code # Errorstats} and {@code # Latencystats}: how often and how fast each command was. */
-public final class CommandSections {
-
-    private final Supplier<CommandTable<NodeCall>> table;
-    private final Statistics statistics;
-    private final TextSetting percentiles;
-
-    public CommandSections(Supplier<CommandTable<NodeCall>> table, Statistics statistics, TextSetting percentiles) {
-        this.table = table;
-        this.statistics = statistics;
-        this.percentiles = percentiles;
-    }
+public record CommandSections(Supplier<CommandTable<NodeCall>> table, Statistics statistics, TextSetting percentiles) {
 
     public InfoSection calls() {
-        return section("Commandstats", false, this::writeCalls);
+        return new Section("Commandstats", Shown.WITH_ALL, this::writeCalls);
     }
 
     public InfoSection errors() {
-        return section("Errorstats", true, out ->
+        return new Section("Errorstats", Shown.BY_DEFAULT, out ->
                 statistics.errors().forEach((code, count) -> out.parts("errorstat_" + code, Part.of("count", count))));
     }
 
     public InfoSection latencies() {
-        return section("Latencystats", false, this::writeLatencies);
-    }
-
-    private static InfoSection section(String heading, boolean byDefault, java.util.function.Consumer<InfoWriter> writer) {
-        return new InfoSection() {
-            @Override
-            public String heading() {
-                return heading;
-            }
-
-            @Override
-            public boolean shownByDefault() {
-                return byDefault;
-            }
-
-            @Override
-            public void write(InfoWriter out) {
-                writer.accept(out);
-            }
-        };
+        return new Section("Latencystats", Shown.WITH_ALL, this::writeLatencies);
     }
 
     private void writeCalls(InfoWriter out) {

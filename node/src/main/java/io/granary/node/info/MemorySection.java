@@ -13,29 +13,9 @@ import io.granary.slots.keyspace.KeyspaceStats;
 import java.util.Locale;
 
 /** {@code # Memory}: how much is used, and how well. */
-public final class MemorySection implements InfoSection {
-
-    private final MemoryFigures figures;
-    private final LongSetting limit;
-    private final ChoiceSetting policy;
-    private final KeyspaceStats keyspace;
-    private final ScriptFigures scripts;
-    private final GroupGuard groups;
-    private final MemoryBudget budget;
-    private final CompressionFigures compression;
-
-    public MemorySection(
-            MemoryFigures figures, LongSetting limit, ChoiceSetting policy, KeyspaceStats keyspace, ScriptFigures scripts,
-            GroupGuard groups, MemoryBudget budget, CompressionFigures compression) {
-        this.compression = compression;
-        this.budget = budget;
-        this.groups = groups;
-        this.scripts = scripts;
-        this.figures = figures;
-        this.limit = limit;
-        this.policy = policy;
-        this.keyspace = keyspace;
-    }
+public record MemorySection(
+        MemoryFigures figures, LongSetting limit, ChoiceSetting policy, KeyspaceStats keyspace, ScriptFigures scripts, GroupGuard groups,
+        MemoryBudget budget, CompressionFigures compression) implements InfoSection {
 
     @Override
     public String heading() {

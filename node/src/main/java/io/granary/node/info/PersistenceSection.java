@@ -11,33 +11,16 @@ import io.granary.node.system.Clock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork. */
-public final class PersistenceSection implements InfoSection {
-
-    private final Persistence persistence;
-    private final AppendOnlyFile appendOnlyFile;
-    private final NodeCondition condition;
-    private final LongSetting lastBackup;
-    private final LongSupplier roles;
-    private final BooleanSupplier timeSeries;
-    private final Clock clock;
-
-    /**
-     * @param lastBackup when the last backup was taken, in Unix seconds; 0 for never
-     * @param roles the number of ACL roles in memory or in files. Like codecs, they prevent a downgrade
-     * @param timeSeries whether a key may be a time series, which also prevents a downgrade
-     */
-    public PersistenceSection(
-            Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, LongSupplier roles,
-            BooleanSupplier timeSeries, Clock clock) {
-        this.roles = roles;
-        this.timeSeries = timeSeries;
-        this.persistence = persistence;
-        this.appendOnlyFile = appendOnlyFile;
-        this.condition = condition;
-        this.lastBackup = lastBackup;
-        this.clock = clock;
-    }
+/**
+ * {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork.
+ *
+ * @param lastBackup when the last backup was taken, in Unix seconds; 0 for never
+ * @param roles the number of ACL roles in memory or in files. Like codecs, they prevent a downgrade
+ * @param timeSeries whether a key may be a time series, which also prevents a downgrade
+ */
+public record PersistenceSection(
+        Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, LongSupplier roles,
+        BooleanSupplier timeSeries, Clock clock) implements InfoSection {
 
     @Override
     public String heading() {

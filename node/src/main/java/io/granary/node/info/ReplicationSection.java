@@ -22,31 +22,16 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
-/** {@code # Replication}: the primary of this node, its replicas, and the replication history. */
-public final class ReplicationSection implements InfoSection {
+/**
+ * {@code # Replication}: the primary of this node, its replicas, and the replication history.
+ *
+ * @param server the standalone server that the section describes; -1 for the node
+ */
+public record ReplicationSection(
+        Replication replication, Replicas replicas, PlannedFailover failover, NodeCondition condition, LongSetting backlogBytes,
+        PeerPorts ports, int server) implements InfoSection {
 
     private static final double PERCENT = 100.0;
-
-    private final Replication replication;
-    private final Replicas replicas;
-    private final PlannedFailover failover;
-    private final NodeCondition condition;
-    private final LongSetting backlogBytes;
-    private final PeerPorts ports;
-    private final int server;
-
-    /** @param server the standalone server that the section describes; -1 for the node */
-    public ReplicationSection(
-            Replication replication, Replicas replicas, PlannedFailover failover, NodeCondition condition, LongSetting backlogBytes,
-            PeerPorts ports, int server) {
-        this.replication = replication;
-        this.replicas = replicas;
-        this.failover = failover;
-        this.condition = condition;
-        this.backlogBytes = backlogBytes;
-        this.ports = ports;
-        this.server = server;
-    }
 
     @Override
     public String heading() {

@@ -12,31 +12,15 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code # Server}: who this is. */
-public final class ServerSection implements InfoSection {
-
-    private final NodeFacts facts;
-    private final int server;
-    private final Configuration configuration;
-    private final Clock clock;
-    private final LongSupplier shutdownMs;
-    private final BooleanSupplier rehearsing;
-
-    /**
-     * Creates the section.
-     *
-     * @param server the standalone server that the section describes; -1 for the node
-     * @param shutdownMs the remaining time in which a shutdown waits for replicas; negative without such a wait
-     */
-    public ServerSection(
-            NodeFacts facts, int server, Configuration configuration, Clock clock, LongSupplier shutdownMs, BooleanSupplier rehearsing) {
-        this.facts = facts;
-        this.server = server;
-        this.configuration = configuration;
-        this.clock = clock;
-        this.shutdownMs = shutdownMs;
-        this.rehearsing = rehearsing;
-    }
+/**
+ * {@code # Server}: who this is.
+ *
+ * @param server the standalone server that the section describes; -1 for the node
+ * @param shutdownMs the remaining time in which a shutdown waits for replicas; negative without such a wait
+ */
+public record ServerSection(
+        NodeFacts facts, int server, Configuration configuration, Clock clock, LongSupplier shutdownMs,
+        BooleanSupplier rehearsing) implements InfoSection {
 
     @Override
     public String heading() {

@@ -20,14 +20,14 @@ public final class SmallSections {
     private SmallSections() {}
 
     /** When INFO shows a section. */
-    private enum Shown {
+    enum Shown {
         BY_DEFAULT,
         /** For {@code all}, {@code everything} and its name. */
         WITH_ALL,
         BY_NAME
     }
 
-    private record Section(String heading, Shown shown, Consumer<InfoWriter> lines) implements InfoSection {
+    record Section(String heading, Shown shown, Consumer<InfoWriter> lines) implements InfoSection {
 
         @Override
         public boolean shownByDefault() {

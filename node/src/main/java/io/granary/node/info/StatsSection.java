@@ -15,47 +15,17 @@ import io.granary.slots.keyspace.KeyspaceStats;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
-/** {@code # Stats}: what has happened since the start, or since CONFIG RESETSTAT. */
-public final class StatsSection implements InfoSection {
-
-    private final Statistics statistics;
-    private final Rates rates;
-    private final KeyspaceStats keyspace;
-    private final LongSupplier blessedKeys;
-    private final ClientRegistry registry;
-    private final Replicas replicas;
-    private final LongSupplier streamErrors;
-    private final IntSupplier replicaExpiries;
-    private final PubSub pubsub;
-    private final Tracking tracking;
-    private final Faults faults;
-    private final ScriptFigures scripts;
-    private final ActiveDefrag defrag;
-
-    /**
-     * @param blessedKeys the number of keys that no policy evicts
-     * @param streamErrors requests of a primary's stream that were answered with an error
-     * @param replicaExpiries keys that a writable replica removes itself when their time has come
-     */
-    public StatsSection(
-            Statistics statistics, Rates rates, KeyspaceStats keyspace, LongSupplier blessedKeys, ClientRegistry registry,
-            Replicas replicas,
-            LongSupplier streamErrors, IntSupplier replicaExpiries, PubSub pubsub, Tracking tracking, Faults faults,
-            ScriptFigures scripts, ActiveDefrag defrag) {
-        this.defrag = defrag;
-        this.scripts = scripts;
-        this.statistics = statistics;
-        this.rates = rates;
-        this.keyspace = keyspace;
-        this.blessedKeys = blessedKeys;
-        this.registry = registry;
-        this.replicas = replicas;
-        this.streamErrors = streamErrors;
-        this.replicaExpiries = replicaExpiries;
-        this.pubsub = pubsub;
-        this.tracking = tracking;
-        this.faults = faults;
-    }
+/**
+ * {@code # Stats}: what has happened since the start, or since CONFIG RESETSTAT.
+ *
+ * @param blessedKeys the number of keys that no policy evicts
+ * @param streamErrors requests of a primary's stream that were answered with an error
+ * @param replicaExpiries keys that a writable replica removes itself when their time has come
+ */
+public record StatsSection(
+        Statistics statistics, Rates rates, KeyspaceStats keyspace, LongSupplier blessedKeys, ClientRegistry registry, Replicas replicas,
+        LongSupplier streamErrors, IntSupplier replicaExpiries, PubSub pubsub, Tracking tracking, Faults faults, ScriptFigures scripts,
+        ActiveDefrag defrag) implements InfoSection {
 
     @Override
     public String heading() {

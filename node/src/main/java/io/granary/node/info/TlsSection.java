@@ -9,17 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** {@code # TLS}: when the certificates expire, as in Valkey 9.1. */
-public final class TlsSection implements InfoSection {
+public record TlsSection(NodeTls tls, Clock clock) implements InfoSection {
 
     private static final int HEXADECIMAL = 16;
-
-    private final NodeTls tls;
-    private final Clock clock;
-
-    public TlsSection(NodeTls tls, Clock clock) {
-        this.tls = tls;
-        this.clock = clock;
-    }
 
     @Override
     public String heading() {

@@ -18,27 +18,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs scripts and functions for the clients of one event loop. It passes the arguments of a request to Lua, and writes the
  * result as a reply.
+ *
+ * @param functions whether it runs functions of FCALL, not scripts of EVAL
  */
-final class ScriptInvoker {
-
-    private final LuaEngine engine;
-    private final ScriptHost host;
-    private final RedisTable redis;
-    private final boolean functions;
-    private final NodeLog log;
-
-    /**
-     * Creates the invoker.
-     *
-     * @param functions whether it runs functions of FCALL, not scripts of EVAL
-     */
-    ScriptInvoker(LuaEngine engine, ScriptHost host, RedisTable redis, boolean functions, NodeLog log) {
-        this.engine = engine;
-        this.host = host;
-        this.redis = redis;
-        this.functions = functions;
-        this.log = log;
-    }
+record ScriptInvoker(LuaEngine engine, ScriptHost host, RedisTable redis, boolean functions, NodeLog log) {
 
     /** Arguments of a request as a table for Lua. Throws a {@link CommandException} if there is no memory for them. */
     LuaTable table(Request request, int from, int to) {

@@ -12,18 +12,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The certificates of this node that expire soon, that other nodes will refuse, or that it cannot load. */
-public final class CertificateProblems implements ProblemSource {
+public record CertificateProblems(NodeTls tls, Clock clock) implements ProblemSource {
 
     private static final int DAYS_TO_RENEW = 14;
     private static final int HEXADECIMAL = 16;
-
-    private final NodeTls tls;
-    private final Clock clock;
-
-    public CertificateProblems(NodeTls tls, Clock clock) {
-        this.tls = tls;
-        this.clock = clock;
-    }
 
     @Override
     public void report(ProblemReport report) {
