@@ -1,7 +1,6 @@
 package io.granary.node.config;
 
 import io.granary.slots.command.CollectionLimits;
-import java.util.Objects;
 
 /** The directives about how collections are stored, as one consistent set of values. */
 public final class CollectionSettings {
@@ -17,7 +16,7 @@ public final class CollectionSettings {
 
     /** Runs something when one of the values has changed. */
     public void onChange(ChangeListener action) {
-        EncodingDirectives.TABLE.forEach(directive -> Objects.requireNonNull(configuration.find(directive.name())).onChange(action));
+        configuration.onChange(EncodingDirectives.TABLE, action);
     }
 
     private synchronized void refresh() {

@@ -77,10 +77,7 @@ final class ConfigUpdate {
     /** Gives a setting the value of a CONFIG SET. Calls no listeners. */
     static void assign(Setting setting, String value) throws BadValueException {
         ValueSyntax syntax = setting.directive().syntax();
-        List<String> words = List.of(value);
-        if (syntax.takesManyWords()) {
-            words = syntax.words(value);
-        }
+        List<String> words = syntax.takesManyWords() ? syntax.words(value) : List.of(value);
         setting.assign(syntax.parse(words, syntax.linesAddUp() ? "" : setting.raw()));
     }
 

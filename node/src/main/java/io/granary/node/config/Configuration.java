@@ -134,6 +134,10 @@ public final class Configuration {
         return setting;
     }
 
+    void onChange(List<Directive> directives, ChangeListener listener) {
+        directives.forEach(directive -> existing(directive.name()).onChange(listener));
+    }
+
     /** The setting of a name or alias in lower case, or null. */
     @Nullable Setting find(String name) {
         return byName.get(name);

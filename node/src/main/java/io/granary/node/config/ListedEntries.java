@@ -4,16 +4,36 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The text of a directive with several entries. A file has a line for each; CONFIG SET and CONFIG GET write a semicolon between them. */
-final class ListedEntries {
+/**
+ * The syntax of a directive with several entries. A file has a line for each; CONFIG SET and CONFIG GET write a semicolon between them.
+ *
+ * @param <T> all entries of a value
+ */
+abstract class ListedEntries<T> implements ValueSyntax {
 
     private static final String SEPARATOR = ";";
     private static final String REMOVE = "remove";
 
-    private ListedEntries() {}
+    private final T none;
+
+    ListedEntries(T none) {
+        this.none = none;
+    }
+
+    /** Applies the entries in {@code words} to those before them, one after the other. */
+    abstract T read(List<String> words, T before) throws BadValueException;
+
+    /** The text of each entry. */
+    abstract List<String> texts(T entries);
+
+    @Override
+    public final boolean takesManyWords() {
+        return true;
+    }
 
     /** The words of a value, without their quotes. */
-    static List<String> words(String value) throws BadValueException {
+    @Override
+    public final List<String> words(String value) throws BadValueException {
         List<String> words = ConfigLine.words(value);
         if (words == null) {
             throw new BadValueException("Unbalanced quotes");
@@ -21,25 +41,26 @@ final class ListedEntries {
         return words;
     }
 
-    /** Applies the words of a value to the entries before it. */
-    @FunctionalInterface
-    interface Reader<T> {
-        T read(List<String> words, T before) throws BadValueException;
+    /** A value without an entry removes all. */
+    @Override
+    public final String parse(List<String> words, String current) throws BadValueException {
+        boolean empty = words.isEmpty() || (words.size() == 1 && words.getFirst().isEmpty());
+        return empty ? "" : String.join(' ' + SEPARATOR + ' ', texts(read(words, inForce(current))));
+    }
+
+    @Override
+    public final List<RewriteLine> rewrite(Directive directive, String value) {
+        return texts(inForce(value)).stream().map(entry -> new RewriteLine(directive.name() + ' ' + entry, true)).toList();
     }
 
     /** Reads a value that is in force, so it has been accepted before. */
-    static <T> T ofValueInForce(String value, T none, Reader<T> reader) {
+    final T inForce(String value) {
         try {
             List<String> words = words(value);
-            return words.isEmpty() ? none : reader.read(words, none);
+            return words.isEmpty() ? none : read(words, none);
         } catch (BadValueException impossible) {
             throw new IllegalArgumentException("a value that was accepted before: " + value, impossible);
         }
-    }
-
-    /** Whether a value has no entry, which removes all. */
-    static boolean isEmpty(List<String> words) {
-        return words.isEmpty() || (words.size() == 1 && words.getFirst().isEmpty());
     }
 
     /** Divides the words at the semicolons. */
@@ -58,10 +79,6 @@ final class ListedEntries {
     /** Whether an entry asks to remove the thing that it names. */
     static boolean removes(List<String> entry) {
         return entry.size() == 2 && entry.get(1).equalsIgnoreCase(REMOVE);
-    }
-
-    static String join(List<String> entries) {
-        return String.join(' ' + SEPARATOR + ' ', entries);
     }
 
     /** The word with quotes if a line of a file needs them. */

@@ -12,30 +12,28 @@ import java.util.stream.Collectors;
  * The syntax of {@code memory-group}: the name of a group, and then what to set. Each line of a file adds a group, or changes only what
  * it names of a group that exists. CONFIG GET returns all groups in one value, with a semicolon between them.
  */
-public final class MemoryGroupList implements ValueSyntax {
+public final class MemoryGroupList extends ListedEntries<List<MemoryGroup>> {
 
     private static final int NAME_MAX = 64;
 
+    MemoryGroupList() {
+        super(List.of());
+    }
+
     /** The groups of a value in force. */
     public static List<MemoryGroup> of(String value) {
-        return ListedEntries.ofValueInForce(value, List.of(), MemoryGroupList::read);
+        return new MemoryGroupList().inForce(value);
     }
 
     @Override
-    public List<String> words(String value) throws BadValueException {
-        return ListedEntries.words(value);
+    List<String> texts(List<MemoryGroup> groups) {
+        return groups.stream().map(MemoryGroupList::text).toList();
     }
 
     @Override
-    public String parse(List<String> words, String current) throws BadValueException {
-        return ListedEntries.isEmpty(words) ? ""
-                : ListedEntries.join(read(words, of(current)).stream().map(MemoryGroupList::text).toList());
-    }
-
-    /** Applies the entries in {@code words} to a list of groups, one after the other. */
-    private static List<MemoryGroup> read(List<String> words, List<MemoryGroup> before) throws BadValueException {
+    List<MemoryGroup> read(List<String> words, List<MemoryGroup> before) throws BadValueException {
         List<MemoryGroup> groups = new ArrayList<>(before);
-        for (List<String> entry : ListedEntries.split(words)) {
+        for (List<String> entry : split(words)) {
             apply(entry, groups);
         }
         if (groups.stream().filter(group -> !group.name().equals(MemoryGroup.DEFAULT)).count() > MemoryGroups.NAMED_MAX) {
@@ -53,7 +51,7 @@ public final class MemoryGroupList implements ValueSyntax {
         while (place < groups.size() && !groups.get(place).name().equals(name)) {
             place++;
         }
-        if (ListedEntries.removes(words)) {
+        if (removes(words)) {
             if (place == groups.size()) {
                 throw new BadValueException("There is no memory group '" + name + "'");
             }
@@ -74,7 +72,7 @@ public final class MemoryGroupList implements ValueSyntax {
 
     private static String text(MemoryGroup group) {
         StringBuilder text = new StringBuilder(group.name());
-        group.prefixes().forEach(prefix -> text.append(" pattern ").append(ListedEntries.quoted(prefix + '*')));
+        group.prefixes().forEach(prefix -> text.append(" pattern ").append(quoted(prefix + '*')));
         if (group.database() >= 0) {
             text.append(" database ").append(group.database());
         }
@@ -89,16 +87,6 @@ public final class MemoryGroupList implements ValueSyntax {
         }
         EvictionPolicy policy = group.policy();
         return (policy == null ? text : text.append(" policy ").append(policy.text())).toString();
-    }
-
-    @Override
-    public boolean takesManyWords() {
-        return true;
-    }
-
-    @Override
-    public List<RewriteLine> rewrite(Directive directive, String value) {
-        return of(value).stream().map(group -> new RewriteLine(directive.name() + ' ' + text(group), true)).toList();
     }
 
     @Override

@@ -34,11 +34,6 @@ final class PrimaryAddress implements ValueSyntax {
     }
 
     @Override
-    public List<RewriteLine> rewrite(Directive directive, String value) {
-        return value.isEmpty() ? List.of() : List.of(new RewriteLine(directive.name() + ' ' + value, true));
-    }
-
-    @Override
     public String shape() {
         return "host and port, or no one";
     }

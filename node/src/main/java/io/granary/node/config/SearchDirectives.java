@@ -6,7 +6,6 @@ import static io.granary.slots.command.SearchSettings.DEFAULT;
 
 import io.granary.slots.command.SearchSettings;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** The directives about searches, and their present values. They have the names of Redis 8. */
 public record SearchDirectives(Configuration configuration) {
@@ -39,10 +38,7 @@ public record SearchDirectives(Configuration configuration) {
                     "The maximum number of rows that `FT.AGGREGATE` returns; -1 for no limit.").effective());
 
     public void onChange(ChangeListener action) {
-        configuration.choice(ON_TIMEOUT).onChange(action);
-        configuration.choice(SCORER).onChange(action);
-        Stream.of(DIALECT, TIMEOUT, PREFIX, EXPANSIONS, SEARCH_ROWS, AGGREGATE_ROWS)
-                .forEach(name -> configuration.number(name).onChange(action));
+        configuration.onChange(TABLE, action);
     }
 
     public SearchSettings current() {

@@ -69,11 +69,6 @@ public final class SeedNodes implements ValueSyntax {
     }
 
     @Override
-    public List<RewriteLine> rewrite(Directive directive, String value) {
-        return value.isEmpty() ? List.of() : List.of(new RewriteLine(directive.name() + ' ' + value, true));
-    }
-
-    @Override
     public String shape() {
         return "host:port, separated by commas";
     }

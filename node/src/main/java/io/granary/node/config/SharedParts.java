@@ -23,11 +23,6 @@ final class SharedParts implements ValueSyntax {
     }
 
     @Override
-    public List<RewriteLine> rewrite(Directive directive, String value) {
-        return value.isEmpty() ? List.of() : List.of(new RewriteLine(directive.name() + ' ' + value, true));
-    }
-
-    @Override
     public String shape() {
         return "any of " + String.join(", ", PARTS);
     }

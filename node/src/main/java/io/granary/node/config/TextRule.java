@@ -46,7 +46,7 @@ enum TextRule {
     @Nullable String objection(String text) {
         return switch (this) {
             case NONE, ZONE -> null;
-            case PATH -> objectionToPath(text);
+            case PATH -> text.indexOf(0) >= 0 ? "A path can't contain a null byte" : null;
             case SNAPSHOT_NAME -> text.isEmpty() ? "dbfilename can't be empty" : isPath(text)
                     ? "dbfilename can't be a path, just a filename" : null;
             case LOG_NAME -> text.isEmpty() ? "appendfilename can't be empty"
@@ -80,22 +80,11 @@ enum TextRule {
         return text.indexOf('/') >= 0 || text.indexOf('\\') >= 0 || text.indexOf(0) >= 0;
     }
 
-    private static @Nullable String objectionToPath(String text) {
-        return text.indexOf(0) >= 0 ? "A path can't contain a null byte" : null;
-    }
-
     private static @Nullable String hostnameObjection(String name) {
         if (name.length() > LONGEST_HOSTNAME) {
             return "Hostnames must be less than 256 characters";
         }
-        for (int i = 0; i < name.length(); i++) {
-            char c = name.charAt(i);
-            boolean alphanumeric = c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z' || c >= '0' && c <= '9';
-            if (!alphanumeric && c != '-' && c != '.') {
-                return "Hostnames may only contain alphanumeric characters, hyphens or dots";
-            }
-        }
-        return null;
+        return name.matches("[A-Za-z0-9.-]*") ? null : "Hostnames may only contain alphanumeric characters, hyphens or dots";
     }
 
     private static @Nullable String peerNamesObjection(String names) {

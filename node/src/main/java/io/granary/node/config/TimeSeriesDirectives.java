@@ -10,7 +10,6 @@ import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.packed.DoubleParser;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /** The defaults for new time series, and their present values. They have the names of Redis 8. */
 public record TimeSeriesDirectives(Configuration configuration) {
@@ -39,9 +38,7 @@ public record TimeSeriesDirectives(Configuration configuration) {
                     "compressed", "uncompressed").effective());
 
     public void onChange(ChangeListener action) {
-        Stream.of(RETENTION, IGNORED_TIME, CHUNK_BYTES).forEach(name -> configuration.number(name).onChange(action));
-        Stream.of(DUPLICATES, ENCODING).forEach(name -> configuration.choice(name).onChange(action));
-        Stream.of(IGNORED_DIFFERENCE, COMPACTIONS).forEach(name -> configuration.text(name).onChange(action));
+        configuration.onChange(TABLE, action);
     }
 
     public TimeSeriesSettings current() {

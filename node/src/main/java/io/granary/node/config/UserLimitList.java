@@ -5,36 +5,35 @@ import java.util.List;
 import java.util.Map;
 
 /** The syntax of {@code user-limit}: the name of a user, and then the limits to set. Otherwise as {@link MemoryGroupList}. */
-public final class UserLimitList implements ValueSyntax {
+public final class UserLimitList extends ListedEntries<Map<String, UserLimit>> {
 
     /** INFO separates figures with these characters. */
     private static final String NOT_IN_NAMES = ":,=;\"'\\";
 
+    UserLimitList() {
+        super(Map.of());
+    }
+
     /** The limits of a value in force, by the names of the users. */
     public static Map<String, UserLimit> of(String value) {
-        return ListedEntries.ofValueInForce(value, Map.of(), UserLimitList::read);
+        return new UserLimitList().inForce(value);
     }
 
     @Override
-    public List<String> words(String value) throws BadValueException {
-        return ListedEntries.words(value);
+    List<String> texts(Map<String, UserLimit> limits) {
+        return limits.values().stream().map(UserLimit::text).toList();
     }
 
     @Override
-    public String parse(List<String> words, String current) throws BadValueException {
-        return ListedEntries.isEmpty(words) ? ""
-                : ListedEntries.join(read(words, of(current)).values().stream().map(UserLimit::text).toList());
-    }
-
-    private static Map<String, UserLimit> read(List<String> words, Map<String, UserLimit> before) throws BadValueException {
+    Map<String, UserLimit> read(List<String> words, Map<String, UserLimit> before) throws BadValueException {
         Map<String, UserLimit> limits = new LinkedHashMap<>(before);
-        for (List<String> entry : ListedEntries.split(words)) {
+        for (List<String> entry : split(words)) {
             String user = entry.isEmpty() ? "" : entry.getFirst();
             if (user.isEmpty() || user.chars().anyMatch(c -> c <= ' ' || c >= 0x7f || NOT_IN_NAMES.indexOf(c) >= 0)) {
                 throw new BadValueException("A limit needs the name of a user, without blanks and any of " + NOT_IN_NAMES);
             }
-            if (!ListedEntries.removes(entry)) {
-                UserLimit limit = read(entry, limits.getOrDefault(user, new UserLimit(user, 0, 0)));
+            if (!removes(entry)) {
+                UserLimit limit = changed(entry, limits.getOrDefault(user, new UserLimit(user, 0, 0)));
                 limits.put(user, limit);
                 limits.values().remove(new UserLimit(user, 0, 0));
             } else if (limits.remove(user) == null) {
@@ -44,7 +43,7 @@ public final class UserLimitList implements ValueSyntax {
         return limits;
     }
 
-    private static UserLimit read(List<String> entry, UserLimit before) throws BadValueException {
+    private static UserLimit changed(List<String> entry, UserLimit before) throws BadValueException {
         int requestsPerSecond = before.requestsPerSecond();
         int clients = before.clients();
         if (entry.size() < 3 || entry.size() % 2 == 0) {
@@ -67,16 +66,6 @@ public final class UserLimitList implements ValueSyntax {
             throw new BadValueException("A limit for a user is a number from 0 on, and 0 means no limit");
         }
         return (int) text.number();
-    }
-
-    @Override
-    public boolean takesManyWords() {
-        return true;
-    }
-
-    @Override
-    public List<RewriteLine> rewrite(Directive directive, String value) {
-        return of(value).values().stream().map(limit -> new RewriteLine(directive.name() + ' ' + limit.text(), true)).toList();
     }
 
     @Override

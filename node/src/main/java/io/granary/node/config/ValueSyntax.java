@@ -72,7 +72,8 @@ public interface ValueSyntax {
 
     /** The lines with which CONFIG REWRITE saves the value; none if the file must not contain the directive. */
     default List<RewriteLine> rewrite(Directive directive, String value) {
-        return List.of(new RewriteLine(directive.name() + ' ' + value, !value.equals(initial(directive.initial()))));
+        return value.isEmpty() ? List.of()
+                : List.of(new RewriteLine(directive.name() + ' ' + value, !value.equals(initial(directive.initial()))));
     }
 
     /**
