@@ -2,7 +2,6 @@ package io.granary.node.acl;
 
 import io.granary.node.acl.Denial.Reason;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.Iterator;
@@ -84,12 +83,7 @@ public final class AclLog {
 
     /** The newest entries, at most {@code max}. */
     public synchronized List<Entry> newest(long max) {
-        List<Entry> newest = new ArrayList<>();
-        Iterator<Entry> all = entries.iterator();
-        while (all.hasNext() && newest.size() < max) {
-            newest.add(all.next());
-        }
-        return newest;
+        return entries.stream().limit(Math.max(0, max)).toList();
     }
 
     public synchronized void clear() {

@@ -4,9 +4,7 @@ import io.granary.node.acl.BadRuleException.Problem;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
-import io.granary.slots.command.Errors;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,7 +21,6 @@ final class DatabaseRule {
             "FLUSHALL", "CLUSTER MIGRATESLOTS", "CLUSTER CANCELSLOTMIGRATIONS", "CLUSTER FOLLOW", "CLUSTER FOLLOWED",
             "CLUSTER FLUSHSLOT", "TRIMSLOTS", "UNDO FLUSHALL", "COMPRESSION SLOTS", "COMPRESSION TRAIN");
     private static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
-    private static final CommandException NO_NUMBER = Errors.err("value is not an integer or out of range");
 
     private DatabaseRule() {}
 
@@ -75,14 +72,10 @@ final class DatabaseRule {
 
     /** An argument that is no number is refused by the command. */
     private static @Nullable String denied(List<Integer> allowed, Request request, int argument) {
-        if (argument >= request.count()) {
+        if (argument >= request.count() || !Arguments.isInteger(request, argument)) {
             return null;
         }
-        try {
-            long number = Arguments.integer(request, argument, NO_NUMBER);
-            return allowed.stream().anyMatch(each -> each == number) ? null : Long.toString(number);
-        } catch (CommandException _) {
-            return null;
-        }
+        long number = Arguments.integer(request, argument);
+        return allowed.stream().anyMatch(each -> each == number) ? null : Long.toString(number);
     }
 }

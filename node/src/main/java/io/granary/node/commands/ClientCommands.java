@@ -96,6 +96,8 @@ public final class ClientCommands {
     /** Enough for one line for every client, but not for many repetitions of the same client. */
     private static final int LIST_BYTES_MAX = 32 * 1024 * 1024;
 
+    private static final CommandException INVALID_ID = Errors.err("Invalid client ID");
+
     private final ClientRegistry registry;
     private final NodeCondition condition;
     private final PauseBarrier barrier;
@@ -291,7 +293,7 @@ public final class ClientCommands {
         StringBuilder lines = new StringBuilder();
         if (call.argc() > 3 && call.is(2, "ID") && !hasMoreOptions(call)) {
             for (int i = 3; i < call.argc() && lines.length() < LIST_BYTES_MAX; i++) {
-                ClientSession session = registry.find(clientId(call, i));
+                ClientSession session = registry.find(Arguments.integer(call.request(), i, INVALID_ID));
                 if (session != null && session.standaloneServer() == call.session().standaloneServer()) {
                     lines.append(ClientText.of(session, call.nowMs())).append('\n');
                 }
@@ -311,14 +313,6 @@ public final class ClientCommands {
             next++;
         }
         return next > 3 && next + 1 < call.argc();
-    }
-
-    private static long clientId(NodeCall call, int argument) {
-        try {
-            return call.integerArg(argument);
-        } catch (CommandException _) {
-            throw Errors.err("Invalid client ID");
-        }
     }
 
     static ClientType clientType(NodeCall call, int argument) {

@@ -6,7 +6,6 @@ import io.granary.node.client.ClientText;
 import io.granary.node.client.ClientType;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.Arguments;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -73,11 +72,11 @@ final class ClientFilter {
                 return readIds(call, value, negated ? excludedIds : ids);
             }
             case "MAXAGE" -> {
-                long seconds = positive(call, value, "maxage is not an integer or out of range", "maxage should be greater than 0");
+                long seconds = seconds(call, value, "maxage");
                 conditions.put(option, (session, nowMs) -> (nowMs - session.profile().createdMs()) / 1000 >= seconds);
             }
             case "IDLE" -> {
-                long seconds = positive(call, value, "idle is not an integer or out of range", "idle should be greater than 0");
+                long seconds = seconds(call, value, "idle");
                 conditions.put(option, (session, nowMs) -> (nowMs - session.profile().lastActiveMs()) / 1000 >= seconds);
             }
             case "SKIPME" -> skipsCaller = yesOrNo(call, value);
@@ -127,23 +126,18 @@ final class ClientFilter {
     private static int readIds(NodeCall call, int first, Set<Long> into) {
         int next = first;
         do {
-            into.add(positive(call, next, "client-id should be greater than 0", "client-id should be greater than 0"));
+            into.add(Arguments.atLeast(1, call.request(), next, "client-id should be greater than 0"));
             next++;
         } while (next < call.argc() && Arguments.isInteger(call.request(), next));
         return next;
     }
 
-    private static long positive(NodeCall call, int argument, String notANumber, String notPositive) {
-        long value;
-        try {
-            value = call.integerArg(argument);
-        } catch (CommandException _) {
-            throw Errors.err(notANumber);
+    private static long seconds(NodeCall call, int argument, String option) {
+        long seconds = Arguments.integer(call.request(), argument, Errors.err(option + " is not an integer or out of range"));
+        if (seconds <= 0) {
+            throw Errors.err(option + " should be greater than 0");
         }
-        if (value <= 0) {
-            throw Errors.err(notPositive);
-        }
-        return value;
+        return seconds;
     }
 
     private static String knownUser(NodeCall call, String user) {

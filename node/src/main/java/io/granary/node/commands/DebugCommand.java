@@ -126,106 +126,56 @@ public final class DebugCommand {
 
     private void debug(NodeCall call) {
         String verb = call.request().toText(1).toUpperCase(Locale.ROOT);
-        int arguments = call.argc() - 2;
-        switch (verb) {
-            case "HELP" -> HELP.write(call.request(), call.reply());
-            case "SLEEP" -> {
-                require(call, arguments == 1);
-                sleep(call);
-            }
-            case "OBJECT" -> {
-                require(call, arguments == 1);
-                object(call);
-            }
-            case "SET-ACTIVE-EXPIRE" -> {
-                require(call, arguments == 1);
-                condition.expiresActively(call.integerArg(2) != 0);
-                call.reply().ok();
-            }
-            case "SET-DISABLE-DENY-SCRIPTS" -> {
-                require(call, arguments == 1);
-                condition.scriptsCallAll(call.integerArg(2) != 0);
-                call.reply().ok();
-            }
-            case "PROTOCOL" -> {
-                require(call, arguments == 1);
-                DebugReplies.write(call);
-            }
-            case "ERROR" -> {
-                require(call, arguments == 1);
-                throw new CommandException(call.request().toText(2).replace('\r', ' ').replace('\n', ' '));
-            }
-            case "LOG" -> {
-                require(call, arguments == 1);
-                log.warning("DEBUG LOG: " + call.request().toText(2));
-                call.reply().ok();
-            }
-            default -> debugNode(call, verb, arguments);
+        if (!accepts(verb, call.argc() - 2)) {
+            throw Errors.subcommandSyntax(call.request());
         }
-    }
-
-    private void debugNode(NodeCall call, String verb, int arguments) {
         switch (verb) {
-            case "PANIC" -> {
-                require(call, arguments == 0);
-                throw new AssertionError("called by DEBUG PANIC");
-            }
-            case "POPULATE" -> {
-                require(call, arguments >= 1 && arguments <= 3);
-                new DebugPopulation(call).run();
-            }
-            case "CONFIG-REWRITE-FORCE-ALL" -> {
-                require(call, arguments == 0);
-                rewriteConfiguration(call);
-            }
-            case "JMAP" -> call.reply().ok();
-            default -> debugData(call, verb, arguments);
-        }
-    }
-
-    private void debugData(NodeCall call, String verb, int arguments) {
-        switch (verb) {
-            case "DIGEST" -> {
-                require(call, arguments == 0);
-                data.digest(call);
-            }
+            case "CONFIG-REWRITE-FORCE-ALL" -> rewriteConfiguration(call);
+            case "DIGEST" -> data.digest(call);
             case "DIGEST-VALUE" -> data.digestValues(call);
-            case "LISTPACK" -> {
-                require(call, arguments == 1);
-                listpacks.print(call);
-            }
-            case "QUICKLIST-PACKED-THRESHOLD" -> {
-                require(call, arguments == 1);
-                DebugListpack.acceptThreshold(call);
-            }
+            case "ERROR" -> throw new CommandException(call.request().toText(2).replace('\r', ' ').replace('\n', ' '));
+            case "HELP" -> HELP.write(call.request(), call.reply());
+            case "LISTPACK" -> listpacks.print(call);
+            case "LOADAOF" -> data.loadAof(call);
+            case "OBJECT" -> object(call);
+            case "PANIC" -> throw new AssertionError("called by DEBUG PANIC");
+            case "POPULATE" -> new DebugPopulation(call).run();
+            case "PROTOCOL" -> DebugReplies.write(call);
+            case "QUICKLIST-PACKED-THRESHOLD" -> DebugListpack.acceptThreshold(call);
             case "RELOAD" -> data.reload(call);
-            case "LOADAOF" -> {
-                require(call, arguments == 0);
-                data.loadAof(call);
-            }
+            case "REPLICATE" -> replicate(call);
+            case "SLEEP" -> sleep(call);
+            default -> runAndConfirm(call, verb);
+        }
+    }
+
+    /** Whether a subcommand takes this number of arguments. */
+    private static boolean accepts(String verb, int arguments) {
+        return switch (verb) {
+            case "CHANGE-REPL-ID", "CONFIG-REWRITE-FORCE-ALL", "DIGEST", "LOADAOF", "PANIC" -> arguments == 0;
+            case "DROP-CLUSTER-PACKET-FILTER", "ERROR", "LISTPACK", "LOG", "OBJECT", "PROTOCOL", "QUICKLIST-PACKED-THRESHOLD",
+                    "SET-ACTIVE-EXPIRE", "SET-DISABLE-DENY-SCRIPTS", "SLEEP" -> arguments == 1;
+            case "POPULATE" -> arguments >= 1 && arguments <= 3;
+            case "REPLICATE" -> arguments >= 1;
+            default -> true;
+        };
+    }
+
+    /** Runs one of the short subcommands that always reply OK. */
+    private void runAndConfirm(NodeCall call, String verb) {
+        switch (verb) {
             case "CHANGE-REPL-ID" -> {
-                require(call, arguments == 0);
                 log.notice("Changing replication IDs after receiving change-repl-id");
                 changeReplicationId.run();
-                call.reply().ok();
             }
-            default -> debugPeers(call, verb, arguments);
-        }
-    }
-
-    private void debugPeers(NodeCall call, String verb, int arguments) {
-        switch (verb) {
-            case "REPLICATE" -> {
-                require(call, arguments >= 1);
-                replicate(call);
-            }
-            case "DROP-CLUSTER-PACKET-FILTER" -> {
-                require(call, arguments == 1);
-                dropMessages.accept(call.integerArg(2));
-                call.reply().ok();
-            }
+            case "DROP-CLUSTER-PACKET-FILTER" -> dropMessages.accept(call.integerArg(2));
+            case "JMAP" -> { }
+            case "LOG" -> log.warning("DEBUG LOG: " + call.request().toText(2));
+            case "SET-ACTIVE-EXPIRE" -> condition.expiresActively(call.integerArg(2) != 0);
+            case "SET-DISABLE-DENY-SCRIPTS" -> condition.scriptsCallAll(call.integerArg(2) != 0);
             default -> throw Errors.subcommandSyntax(call.request());
         }
+        call.reply().ok();
     }
 
     /** Writes to the replication log. The lock of any slot keeps the role of this node as it is meanwhile. */
@@ -245,12 +195,6 @@ public final class DebugCommand {
             lock.unlock();
         }
         call.reply().ok();
-    }
-
-    private static void require(NodeCall call, boolean right) {
-        if (!right) {
-            throw Errors.subcommandSyntax(call.request());
-        }
     }
 
     private void rewriteConfiguration(NodeCall call) {

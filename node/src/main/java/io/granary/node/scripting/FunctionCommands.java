@@ -22,6 +22,7 @@ import io.granary.persistence.rdb.FunctionsPayload;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -92,6 +93,8 @@ public final class FunctionCommands {
             "      in case of functions name collision with another library).");
 
     private static final String[] ON_ALL_SHARDS = {"request_policy:all_shards", "response_policy:all_succeeded"};
+
+    private static final CommandException BAD_KEYS_NUMBER = Errors.err("Bad number of keys provided");
 
     private final Functions functions;
     private final ScriptContexts contexts;
@@ -177,13 +180,7 @@ public final class FunctionCommands {
     }
 
     private static int keys(NodeCall call) {
-        long keys;
-        try {
-            keys = call.integerArg(ScriptCommands.KEYS_NUMBER);
-        } catch (CommandException _) {
-            throw Errors.err("Bad number of keys provided");
-        }
-        return ScriptCommands.requireKeys(call, keys);
+        return ScriptCommands.requireKeys(call, Arguments.integer(call.request(), ScriptCommands.KEYS_NUMBER, BAD_KEYS_NUMBER));
     }
 
     // -- changes
