@@ -42,6 +42,16 @@ public final class DoubleText {
         return new String(scratch.text, 0, scratch.length, StandardCharsets.ISO_8859_1);
     }
 
+    /** The inverse of {@link #of}. Throws a {@link NumberFormatException} if the text is no number. */
+    public static double parse(String text) {
+        return switch (text) {
+            case "inf" -> Double.POSITIVE_INFINITY;
+            case "-inf" -> Double.NEGATIVE_INFINITY;
+            case "nan" -> Double.NaN;
+            default -> Double.parseDouble(text);
+        };
+    }
+
     /** The bytes of the last text. Only the first {@link #length()} of them are valid. */
     public byte[] bytes() {
         return text;

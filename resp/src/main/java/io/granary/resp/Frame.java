@@ -143,12 +143,7 @@ public sealed interface Frame {
     /** A floating point number with the text that the peer has sent. */
     record DoubleFrame(String text) implements Frame {
         public double value() {
-            return switch (text) {
-                case "inf" -> Double.POSITIVE_INFINITY;
-                case "-inf" -> Double.NEGATIVE_INFINITY;
-                case "nan" -> Double.NaN;
-                default -> Double.parseDouble(text);
-            };
+            return DoubleText.parse(text);
         }
     }
 

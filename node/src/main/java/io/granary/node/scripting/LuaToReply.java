@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
+import io.granary.lua.NumberText;
 import io.granary.resp.ReplyWriter;
 
 /** Writes what a script returns as a reply. Tables are read without metamethods, up to the first nil. */
@@ -23,7 +24,7 @@ final class LuaToReply {
     void write(Object value) {
         switch (value) {
             case LuaString text -> reply.bulk(text.bytes());
-            case Double number -> reply.integer(integer(number));
+            case Double number -> reply.integer(NumberText.toLong(number));
             case Boolean bool -> writeBoolean(bool);
             case LuaTable table when depth < DEPTH_MAX -> {
                 depth++;
@@ -33,11 +34,6 @@ final class LuaToReply {
             case LuaTable _ -> reply.error("ERR reached lua stack limit");
             case null, default -> reply.nullBulk();
         }
-    }
-
-    /** Drops the fraction. A number that does not fit into 64 bits becomes the smallest integer, as on x86. */
-    private static long integer(double number) {
-        return number >= 0x1p63 || number < -0x1p63 || Double.isNaN(number) ? Long.MIN_VALUE : (long) number;
     }
 
     private void writeBoolean(boolean value) {

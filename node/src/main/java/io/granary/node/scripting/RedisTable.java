@@ -80,7 +80,7 @@ final class RedisTable {
         table.set("setresp", new JavaFunction(this::setResp));
         table.set("sha1hex", new JavaFunction(RedisTable::sha1Hex));
         table.set("error_reply", new JavaFunction(RedisTable::errorReply));
-        table.set("status_reply", new JavaFunction(call -> oneField(call, "ok")));
+        table.set("status_reply", new JavaFunction(RedisTable::statusReply));
         table.set("replicate_commands", new JavaFunction(_ -> true));
         table.set("set_repl", new JavaFunction(this::setRepl));
         table.set("breakpoint", new JavaFunction(_ -> false));
@@ -135,7 +135,7 @@ final class RedisTable {
 
     private Object command(Call call, boolean raising) {
         Object[] reply = {reply(call)};
-        watch.called(calls.lapNanos());
+        watch.called(calls.execution().lapNanos());
         if (raising && reply[0] instanceof LuaTable table && table.get(ERR) instanceof LuaString) {
             throw call.raise(table);
         }
@@ -262,7 +262,7 @@ final class RedisTable {
             throw call.raise(error(call.state, "ERR RESP version must be 2 or 3."));
         }
         resp3 = version == 3;
-        calls.resp3(resp3);
+        calls.execution().resp3(resp3);
         return Results.none();
     }
 
@@ -284,12 +284,12 @@ final class RedisTable {
         }
     }
 
-    private static Object oneField(Call call, String field) {
+    private static Object statusReply(Call call) {
         if (call.count() != 1 || !(call.get(1) instanceof LuaString text)) {
             return error(call.state, "ERR wrong number or type of arguments");
         }
         LuaTable table = call.newTable(0, 0);
-        table.set(field, text);
+        table.set("ok", text);
         return table;
     }
 
@@ -317,7 +317,7 @@ final class RedisTable {
         if ((flags & ~3) != 0) {
             throw call.raise(error(call.state, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."));
         }
-        calls.replicate(flags != 0);
+        calls.execution().replicate(flags != 0);
         return Results.none();
     }
 

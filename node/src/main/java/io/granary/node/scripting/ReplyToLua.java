@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import io.granary.lua.LuaState;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
+import io.granary.resp.DoubleText;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -41,7 +42,7 @@ final class ReplyToLua {
                 yield null;
             }
             case '#' -> line().at(0) == 't';
-            case ',' -> field("double", number(text()));
+            case ',' -> field("double", DoubleText.parse(text()));
             case '(' -> field("big_number", line());
             case '=' -> verbatim();
             case '%' -> map((int) integer());
@@ -59,15 +60,6 @@ final class ReplyToLua {
         LuaTable table = new LuaTable(state, 0, 0);
         table.set(name, value);
         return table;
-    }
-
-    private static Double number(String text) {
-        return switch (text) {
-            case "inf" -> Double.POSITIVE_INFINITY;
-            case "-inf" -> Double.NEGATIVE_INFINITY;
-            case "nan" -> Double.NaN;
-            default -> Double.parseDouble(text);
-        };
     }
 
     private LuaString line() {

@@ -86,9 +86,9 @@ final class ScriptCalls {
         this.locks = new ScriptLocks(keyspace);
     }
 
-    /** What all dispatchers of the node share. */
-    DispatchServices services() {
-        return services;
+    /** Runs the commands, and has the settings that a script chooses for them. */
+    ScriptExecution execution() {
+        return execution;
     }
 
     /** Whether the script of a call may need the lock of a second slot. */
@@ -163,29 +163,9 @@ final class ScriptCalls {
         }
     }
 
-    /** When the latest command has ended, in monotonic nanoseconds. */
-    long lapNanos() {
-        return execution.lapNanos();
-    }
-
-    /** Notes that the reply of the script is an error that is already counted. */
-    void errorIsCounted() {
-        execution.errorIsCounted();
-    }
-
     /** Whether the script has called a command that writes. */
     boolean wrote() {
         return wrote;
-    }
-
-    /** Sets whether further changes of the script are replicated and written to the append-only file. */
-    void replicate(boolean on) {
-        execution.replicate(on);
-    }
-
-    /** The protocol of the replies that the script gets. */
-    void resp3(boolean on) {
-        execution.resp3(on);
     }
 
     /**

@@ -93,11 +93,10 @@ public final class ScriptCommands {
 
     public List<Command<NodeCall>> table() {
         return Command.family(Group.SCRIPTING,
-                evaluating("EVAL", "script", "2.6.0", "Runs a Lua script.", this::eval, false),
-                evaluating("EVALSHA", SHA1, "2.6.0", "Runs a Lua script that the node knows by its SHA1.", this::evalsha, false),
-                evaluating("EVAL_RO", "script", "7.0.0", "Runs a Lua script that only reads.", this::evalRo, true),
-                evaluating("EVALSHA_RO", SHA1, "7.0.0", "Runs a Lua script that only reads and that the node knows by its "
-                        + "SHA1.", this::evalshaRo, true),
+                eval("EVAL", "script", "2.6.0", "Runs a Lua script.", false),
+                eval("EVALSHA", SHA1, "2.6.0", "Runs a Lua script that the node knows by its SHA1.", false),
+                eval("EVAL_RO", "script", "7.0.0", "Runs a Lua script that only reads.", true),
+                eval("EVALSHA_RO", SHA1, "7.0.0", "Runs a Lua script that only reads and that the node knows by its SHA1.", true),
                 Command.<NodeCall>container("SCRIPT").doc("2.6.0", "Depends on subcommand.", "A container for Lua scripts "
                         + "management commands."),
                 Command.of("SCRIPT DEBUG", "<YES | SYNC | NO> [engine:string]", ScriptCommands::debug)
@@ -131,6 +130,11 @@ public final class ScriptCommands {
                         .flags(NOSCRIPT, STALE));
     }
 
+    private Command<NodeCall> eval(String name, String script, String since, String summary, boolean readOnly) {
+        boolean bySha1 = script.equals(SHA1);
+        return evaluating(name, script, since, summary, call -> run(call, bySha1, readOnly), readOnly);
+    }
+
     /**
      * The row of a command that runs a script or a function with keys.
      *
@@ -147,22 +151,6 @@ public final class ScriptCommands {
     }
 
     // -- running
-
-    private void eval(NodeCall call) {
-        run(call, false, false);
-    }
-
-    private void evalRo(NodeCall call) {
-        run(call, false, true);
-    }
-
-    private void evalsha(NodeCall call) {
-        run(call, true, false);
-    }
-
-    private void evalshaRo(NodeCall call) {
-        run(call, true, true);
-    }
 
     private void run(NodeCall call, boolean bySha1, boolean readOnly) {
         if (bySha1 && call.request().length(1) != SHA1_DIGITS) {

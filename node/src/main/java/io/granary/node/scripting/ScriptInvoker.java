@@ -81,7 +81,7 @@ record ScriptInvoker(LuaEngine engine, ScriptHost host, RedisTable redis, boolea
     /** Makes sure that an error is counted only once if a script returns the error of a command as its own reply. */
     private static void noteCounted(ScriptCalls calls, @Nullable Object result) {
         if (RedisTable.isCountedError(result)) {
-            calls.errorIsCounted();
+            calls.execution().errorIsCounted();
         }
     }
 

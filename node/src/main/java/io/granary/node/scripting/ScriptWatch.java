@@ -45,7 +45,7 @@ final class ScriptWatch implements Runnable {
      */
     ScriptWatch(ScriptCalls calls, BusyScripts busyScripts, LongSetting busyThresholdMs, @Nullable ScriptLane lane) {
         this.calls = calls;
-        this.clock = calls.services().clock();
+        this.clock = calls.execution().services().clock();
         this.busyScripts = busyScripts;
         this.busyThresholdMs = busyThresholdMs;
         this.lane = lane;
@@ -61,7 +61,7 @@ final class ScriptWatch implements Runnable {
         name = newName;
         function = isFunction;
         log = newLog;
-        startedNanos = calls.lapNanos();
+        startedNanos = calls.execution().lapNanos();
         long thresholdMs = busyThresholdMs.value();
         dueNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(
                 thresholdMs <= 0 ? NEVER_MS : Math.min(thresholdMs, NEVER_MS));
@@ -123,7 +123,7 @@ final class ScriptWatch implements Runnable {
     }
 
     private void letOthersRun(ScriptLane stopping, BusyScript script) {
-        calls.services().keyspace().holdLong(script);
+        calls.execution().services().keyspace().holdLong(script);
         stopping.stop(script);
         if (busyScripts.mustEnd(script)) {
             log.notice("Lua script killed by user with SCRIPT KILL.");
