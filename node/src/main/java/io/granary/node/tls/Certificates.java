@@ -42,7 +42,7 @@ public record Certificates(
         return path.stream().skip(1);
     }
 
-    private static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
+    static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
         if (!authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
             return false;
         }

@@ -1,5 +1,6 @@
 package io.granary.node.tls;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,14 +30,11 @@ record CipherSuite(String officialName, Set<String> words, int bits) {
         String[] parts = name.split("-", 3);
         String exchange = parts[0];
         String older = exchange.equals("ECDHE") ? "EECDH" : "EDH";
-        List<String> words = List.of(exchange, older, "k" + exchange, "k" + older, "a" + parts[1]);
-        CipherSuite suite = of(name, "TLS_" + exchange + "_" + parts[1], parts[2], words);
-        if (!parts[1].equals("ECDSA")) {
-            return suite;
+        List<String> words = new ArrayList<>(List.of(exchange, older, "k" + exchange, "k" + older, "a" + parts[1]));
+        if (parts[1].equals("ECDSA")) {
+            words.add("ECDSA");
         }
-        Set<String> more = new HashSet<>(suite.words);
-        more.add("ECDSA");
-        return new CipherSuite(suite.officialName, Set.copyOf(more), suite.bits);
+        return of(name, "TLS_" + exchange + "_" + parts[1], parts[2], words);
     }
 
     /**

@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -111,17 +112,8 @@ final class Credentials extends X509ExtendedKeyManager {
         return key;
     }
 
-    private @Nullable String alias(String keyType) {
-        return keyType.equals(key.getAlgorithm()) ? ALIAS : null;
-    }
-
-    private @Nullable String alias(String[] keyTypes) {
-        for (String keyType : keyTypes) {
-            if (alias(keyType) != null) {
-                return ALIAS;
-            }
-        }
-        return null;
+    private @Nullable String alias(String... keyTypes) {
+        return Arrays.asList(keyTypes).contains(key.getAlgorithm()) ? ALIAS : null;
     }
 
     @Override

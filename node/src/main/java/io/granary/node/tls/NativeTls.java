@@ -56,9 +56,9 @@ final class NativeTls {
     private static final Pattern CIPHER = Pattern.compile("TLS_(AES|CHACHA20)_.*|TLS_ECDHE_.*(_GCM_|CHACHA20).*");
 
     /** One context for each value of {@code tls-auth-clients}: a session that began without a certificate must not resume with another. */
-    private final Map<ClientCertificates, OpenSslServerContext> contexts = new EnumMap<>(ClientCertificates.class);
-    private final Map<ClientCertificates, OpenSslSessionTicketKey> ticketKeys = new EnumMap<>(ClientCertificates.class);
-    private final Map<ClientCertificates, SuitableHosts> hosts = new EnumMap<>(ClientCertificates.class);
+    private final Map<ClientAuth, OpenSslServerContext> contexts = new EnumMap<>(ClientAuth.class);
+    private final Map<ClientAuth, OpenSslSessionTicketKey> ticketKeys = new EnumMap<>(ClientAuth.class);
+    private final Map<ClientAuth, SuitableHosts> hosts = new EnumMap<>(ClientAuth.class);
     private final SecureRandom random = new SecureRandom();
     private final boolean prefersServerCiphers;
     private final long ticketKeyNanos;
@@ -68,7 +68,7 @@ final class NativeTls {
             throws IOException, GeneralSecurityException {
         prefersServerCiphers = settings.prefersServerCiphers();
         ticketKeyNanos = TimeUnit.SECONDS.toNanos(sessionSeconds(settings)) / 2;
-        for (ClientCertificates certificates : ClientCertificates.values()) {
+        for (ClientAuth certificates : ClientAuth.values()) {
             contexts.put(certificates, context(settings, own, trust, suites, certificates));
             hosts.put(certificates, new SuitableHosts());
         }
@@ -113,7 +113,7 @@ final class NativeTls {
     }
 
     private static OpenSslServerContext context(
-            TlsSettings settings, Credentials own, TrustManager trust, List<String> suites, ClientCertificates certificates)
+            TlsSettings settings, Credentials own, TrustManager trust, List<String> suites, ClientAuth certificates)
             throws IOException, GeneralSecurityException {
         OpenSslServerContext context = (OpenSslServerContext) SslContextBuilder
                 .forServer(OpenSslX509KeyManagerFactory.newKeyless(own.chain()))
@@ -122,11 +122,7 @@ final class NativeTls {
                 .trustManager(trust)
                 .protocols(settings.protocols())
                 .ciphers(suites.stream().filter(CIPHER.asMatchPredicate()).toList(), SupportedCipherSuiteFilter.INSTANCE)
-                .clientAuth(switch (certificates) {
-                    case REQUIRED -> ClientAuth.REQUIRE;
-                    case OPTIONAL -> ClientAuth.OPTIONAL;
-                    case IGNORED -> ClientAuth.NONE;
-                })
+                .clientAuth(certificates)
                 .build();
         context.sessionContext().setSessionCacheSize(settings.sessions().size());
         context.sessionContext().setSessionTimeout(sessionSeconds(settings));
@@ -166,25 +162,25 @@ final class NativeTls {
     }
 
     /** Whether BoringSSL can serve the clients at an address. */
-    boolean suits(ClientCertificates certificates, @Nullable SocketAddress client) {
+    boolean suits(ClientAuth certificates, @Nullable SocketAddress client) {
         return hosts(certificates).contains(client);
     }
 
     /** A client has connected, with either engine. */
-    void accepted(ClientCertificates certificates, @Nullable SocketAddress client, SSLSession session) {
+    void accepted(ClientAuth certificates, @Nullable SocketAddress client, SSLSession session) {
         if (!suits(certificates, client)) {
             hosts(certificates).note(client, isUsual(session));
         }
     }
 
     /** The handshake with a client has failed. If that was BoringSSL's engine, Java may know what it lacks. */
-    void refused(ClientCertificates certificates, @Nullable SocketAddress client, SSLEngine engine) {
+    void refused(ClientAuth certificates, @Nullable SocketAddress client, SSLEngine engine) {
         if (engine instanceof OpenSslEngine) {
             hosts(certificates).note(client, false);
         }
     }
 
-    private SuitableHosts hosts(ClientCertificates certificates) {
+    private SuitableHosts hosts(ClientAuth certificates) {
         return Objects.requireNonNull(hosts.get(certificates));
     }
 
@@ -201,7 +197,7 @@ final class NativeTls {
     }
 
     /** Creates the engine for an accepted connection. */
-    SSLEngine accepting(ClientCertificates certificates, ByteBufAllocator allocator) {
+    SSLEngine accepting(ClientAuth certificates, ByteBufAllocator allocator) {
         SSLEngine engine = Objects.requireNonNull(contexts.get(certificates)).newEngine(allocator);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setUseCipherSuitesOrder(prefersServerCiphers);

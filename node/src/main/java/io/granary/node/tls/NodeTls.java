@@ -15,6 +15,7 @@ import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -236,9 +237,13 @@ public final class NodeTls implements AutoCloseable {
      */
     public void acceptClient(Channel client, Consumer<String> named) {
         TlsContext current = current();
-        ClientCertificates wanted = ClientCertificates.of(clientCertificates.value());
+        ClientAuth wanted = switch (clientCertificates.value()) {
+            case "no" -> ClientAuth.NONE;
+            case "optional" -> ClientAuth.OPTIONAL;
+            default -> ClientAuth.REQUIRE;
+        };
         // BoringSSL would let a client in without its user if it did not know the kind of the client's key
-        SSLEngine engine = wanted == ClientCertificates.OPTIONAL && users.is("CN")
+        SSLEngine engine = wanted == ClientAuth.OPTIONAL && users.is("CN")
                 ? current.accepting(wanted) : current.acceptingClient(wanted, client.remoteAddress(), client.alloc());
         secure(client, engine, clientHandshakes.handshake(), CLIENTS_HANDSHAKE_MS, () -> {
             current.accepted(wanted, client.remoteAddress(), engine.getSession());

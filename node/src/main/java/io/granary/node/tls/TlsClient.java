@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -45,22 +44,20 @@ public final class TlsClient {
     /** Reads the files; the message of a failure is for the user. */
     public static TlsClient of(Options options) throws IOException {
         try {
-            KeyManager[] keys = options.certificate() == null || options.key() == null ? null
-                    : new KeyManager[] {Credentials.read(options.certificate(), options.key(), "")};
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys, trusted(options), null);
-            return new TlsClient(context, options.serverName());
+            Credentials credentials = options.certificate() == null || options.key() == null ? null
+                    : Credentials.read(options.certificate(), options.key(), "");
+            return new TlsClient(TlsContext.context(credentials, trusted(options)), options.serverName());
         } catch (TlsFailure | GeneralSecurityException e) {
             throw new IOException(e.getMessage());
         }
     }
 
-    private static TrustManager @Nullable [] trusted(Options options) throws TlsFailure, GeneralSecurityException {
+    private static @Nullable TrustManager trusted(Options options) throws TlsFailure {
         if (options.trustsAll()) {
-            return new TrustManager[] {new TrustsAll()};
+            return new TrustsAll();
         }
         return options.authorities() == null && options.authorityFolder() == null ? null
-                : new TrustManager[] {Authorities.trusted(options.authorities(), options.authorityFolder())};
+                : Authorities.trusted(options.authorities(), options.authorityFolder());
     }
 
     /** Encrypts a connection. When the returned socket is closed, the connection closes, too. */

@@ -4,6 +4,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.tls.TlsSettings.KeyFiles;
 import io.granary.node.tls.TlsSettings.SessionCache;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.file.Path;
@@ -85,9 +86,11 @@ final class TlsContext {
         }
     }
 
-    private static SSLContext context(Credentials credentials, TrustManager trusted) throws GeneralSecurityException {
+    /** Without credentials, the context shows no certificate. Without {@code trusted}, it trusts the authorities that Java does. */
+    static SSLContext context(@Nullable Credentials credentials, @Nullable TrustManager trusted) throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(new KeyManager[] {credentials}, new TrustManager[] {trusted}, null);
+        context.init(
+                credentials == null ? null : new KeyManager[] {credentials}, trusted == null ? null : new TrustManager[] {trusted}, null);
         return context;
     }
 
@@ -170,44 +173,44 @@ final class TlsContext {
     }
 
     /** Creates the engine for the connection of a client at an address. */
-    SSLEngine acceptingClient(ClientCertificates certificates, @Nullable SocketAddress client, ByteBufAllocator allocator) {
+    SSLEngine acceptingClient(ClientAuth certificates, @Nullable SocketAddress client, ByteBufAllocator allocator) {
         return nativeServer != null && nativeServer.suits(certificates, client)
                 ? nativeServer.accepting(certificates, allocator) : accepting(certificates);
     }
 
     /** The handshake with a client has succeeded. */
-    void accepted(ClientCertificates certificates, @Nullable SocketAddress client, SSLSession session) {
+    void accepted(ClientAuth certificates, @Nullable SocketAddress client, SSLSession session) {
         if (nativeServer != null) {
             nativeServer.accepted(certificates, client, session);
         }
     }
 
     /** The handshake with a client has failed. */
-    void refused(ClientCertificates certificates, @Nullable SocketAddress client, SSLEngine engine) {
+    void refused(ClientAuth certificates, @Nullable SocketAddress client, SSLEngine engine) {
         if (nativeServer != null) {
             nativeServer.refused(certificates, client, engine);
         }
     }
 
     /** Creates Java's engine for an accepted connection. */
-    SSLEngine accepting(ClientCertificates certificates) {
+    SSLEngine accepting(ClientAuth certificates) {
         return accepting(server, certificates);
     }
 
     /** Creates the engine for an accepted link of the bus. */
     SSLEngine acceptingPeer() {
-        return accepting(bus, ClientCertificates.REQUIRED);
+        return accepting(bus, ClientAuth.REQUIRE);
     }
 
-    private SSLEngine accepting(SSLContext context, ClientCertificates certificates) {
+    private SSLEngine accepting(SSLContext context, ClientAuth certificates) {
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         SSLParameters parameters = parameters();
         parameters.setUseCipherSuitesOrder(prefersServerCiphers);
         switch (certificates) {
-            case REQUIRED -> parameters.setNeedClientAuth(true);
+            case REQUIRE -> parameters.setNeedClientAuth(true);
             case OPTIONAL -> parameters.setWantClientAuth(true);
-            case IGNORED -> { }
+            case NONE -> { }
         }
         engine.setSSLParameters(parameters);
         return engine;
@@ -234,11 +237,9 @@ final class TlsContext {
         KeyFiles outgoing = TlsSettings.keyFiles(configuration, "tls-client-");
         KeyFiles shown = outgoing == null ? TlsSettings.keyFiles(configuration, "tls-") : outgoing;
         try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    shown == null ? null : new KeyManager[] {Credentials.read(shown.certificate(), shown.key(), shown.password())},
-                    file == null && folder == null ? null : new TrustManager[] {Authorities.trusted(file, folder)}, null);
-            SSLEngine engine = context.createSSLEngine();
+            Credentials credentials = shown == null ? null : Credentials.read(shown.certificate(), shown.key(), shown.password());
+            WholeChainTrust trusted = file == null && folder == null ? null : Authorities.trusted(file, folder);
+            SSLEngine engine = context(credentials, trusted).createSSLEngine();
             engine.setUseClientMode(true);
             return engine;
         } catch (GeneralSecurityException e) {

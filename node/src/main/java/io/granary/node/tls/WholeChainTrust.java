@@ -1,7 +1,6 @@
 package io.granary.node.tls;
 
 import java.net.Socket;
-import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertStore;
@@ -59,15 +58,7 @@ final class WholeChainTrust extends X509ExtendedTrustManager {
     }
 
     private static boolean isSelfSigned(X509Certificate certificate) {
-        if (!certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
-            return false;
-        }
-        try {
-            certificate.verify(certificate.getPublicKey());
-            return true;
-        } catch (GeneralSecurityException _) {
-            return false;
-        }
+        return Certificates.hasSigned(certificate, certificate);
     }
 
     private static boolean isValidNow(X509Certificate certificate) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.tls.TlsSettings.KeyFiles;
 import io.granary.node.tls.TlsSettings.SessionCache;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSslEngine;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ class NativeTlsTest {
     }
 
     private static SSLEngine engine(TlsContext context, String client) {
-        return context.acceptingClient(ClientCertificates.REQUIRED, address(client), UnpooledByteBufAllocator.DEFAULT);
+        return context.acceptingClient(ClientAuth.REQUIRE, address(client), UnpooledByteBufAllocator.DEFAULT);
     }
 
     private static InetSocketAddress address(String client) {
@@ -51,13 +52,13 @@ class NativeTlsTest {
 
     /** Whether BoringSSL serves a client after a connection with the certificate of the node. */
     private static boolean isNative(TlsContext context, String client) throws TlsFailure {
-        context.accepted(ClientCertificates.REQUIRED, address(client), sessionWith("node"));
+        context.accepted(ClientAuth.REQUIRE, address(client), sessionWith("node"));
         return engine(context, client) instanceof OpenSslEngine;
     }
 
     /** The session of a client that has connected with a certificate, as Java's engine sees it. */
     private static SSLSession sessionWith(String certificate) throws TlsFailure {
-        SSLEngine server = context("node", "ca", BOTH, "", "", true).accepting(ClientCertificates.REQUIRED);
+        SSLEngine server = context("node", "ca", BOTH, "", "", true).accepting(ClientAuth.REQUIRE);
         SSLEngine client = context(certificate, "ca", BOTH, "", "", true).dialling();
         int size = server.getSession().getPacketBufferSize();
         ByteBuffer toServer = ByteBuffer.allocate(2 * size);
@@ -127,7 +128,7 @@ class NativeTlsTest {
     void javaServesTheFirstConnectionOfAHost() throws TlsFailure {
         TlsContext context = context("node", "ca", BOTH, "", "", true);
         assertThat(engine(context, "127.0.0.2")).isNotInstanceOf(OpenSslEngine.class);
-        context.accepted(ClientCertificates.REQUIRED, address("127.0.0.2"), sessionWith("node"));
+        context.accepted(ClientAuth.REQUIRE, address("127.0.0.2"), sessionWith("node"));
         assertThat(engine(context, "127.0.0.2")).isInstanceOf(OpenSslEngine.class);
         assertThat(engine(context, "127.0.0.3")).isNotInstanceOf(OpenSslEngine.class);
     }
@@ -136,10 +137,10 @@ class NativeTlsTest {
     void javaServesAHostWithAClientThatBoringSslCannotServe() throws TlsFailure {
         certificates.issueWithKey("unusual", "ed25519", "ca");
         TlsContext context = context("node", "ca", BOTH, "", "", true);
-        context.accepted(ClientCertificates.REQUIRED, address("127.0.0.2"), sessionWith("unusual"));
+        context.accepted(ClientAuth.REQUIRE, address("127.0.0.2"), sessionWith("unusual"));
         assertThat(isNative(context, "127.0.0.2")).isFalse();
         assertThat(isNative(context, "127.0.0.3")).isTrue();
-        context.refused(ClientCertificates.REQUIRED, address("127.0.0.3"), engine(context, "127.0.0.3"));
+        context.refused(ClientAuth.REQUIRE, address("127.0.0.3"), engine(context, "127.0.0.3"));
         assertThat(isNative(context, "127.0.0.3")).isFalse();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.config.Configuration;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslHandler;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -44,7 +45,7 @@ class PeerNamesTest {
         TlsContext fitting = expecting("other node", certificates);
         TlsContext other = expecting("other", certificates);
         assertThat(connects(fitting.dialling(), fitting.acceptingPeer())).isTrue();
-        assertThat(connects(fitting.dialling(), other.accepting(ClientCertificates.REQUIRED))).isTrue();
+        assertThat(connects(fitting.dialling(), other.accepting(ClientAuth.REQUIRE))).isTrue();
         assertThatThrownBy(() -> connects(fitting.dialling(), other.acceptingPeer())).hasMessageContaining("tls-expected-peer-name");
         assertThatThrownBy(() -> connects(other.dialling(), fitting.acceptingPeer())).hasMessageContaining("tls-expected-peer-name");
     }
