@@ -102,11 +102,7 @@ public final class Call extends Activation {
     }
 
     public double number(int number) {
-        Object value = get(number);
-        if (value instanceof Double exact) {
-            return exact;
-        }
-        Double parsed = value instanceof LuaString text ? NumberText.parse(text) : null;
+        Double parsed = Operations.toNumber(get(number));
         if (parsed == null) {
             throw badType(number, LuaType.NUMBER.toString());
         }

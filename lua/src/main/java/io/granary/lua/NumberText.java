@@ -105,4 +105,15 @@ public final class NumberText {
     public static long toLong(double value) {
         return value >= -0x1p63 && value < 0x1p63 ? (long) value : Long.MIN_VALUE;
     }
+
+    /** Converts a number to the bits of an unsigned integer. If it does not fit, the result is that of x86. */
+    public static long toUnsigned(double value) {
+        return value >= 0x1p63 ? toLong(value - 0x1p63) ^ Long.MIN_VALUE : toLong(value);
+    }
+
+    /** Converts an unsigned integer to the nearest double. */
+    public static double ofUnsigned(long bits) {
+        // The lowest bit is kept when the number is halved, so that ties are still rounded correctly.
+        return bits >= 0 ? bits : (double) ((bits >>> 1) | (bits & 1)) * 2;
+    }
 }

@@ -44,7 +44,7 @@ public final class Operations {
         if (callee instanceof LuaFunction function) {
             return function.call(code, arguments);
         }
-        return callHandler(code, name, callee).call(code, withFirst(callee, arguments));
+        return callHandler(code, name, callee).call(code, Results.withFirst(callee, arguments));
     }
 
     /** The metamethod that handles the call of a value. */
@@ -53,13 +53,6 @@ public final class Operations {
             return handler;
         }
         throw typeError(code, "call", name, callee);
-    }
-
-    private static Object[] withFirst(Object first, Object[] rest) {
-        Object[] all = new Object[rest.length + 1];
-        all[0] = first;
-        System.arraycopy(rest, 0, all, 1, rest.length);
-        return all;
     }
 
     // ---- tables
@@ -253,7 +246,8 @@ public final class Operations {
         return method != null && LuaTable.rawEquals(method, code.state.metamethod(right, event)) ? method : null;
     }
 
-    private static boolean isTrue(Object value) {
+    /** Whether a value counts as true in a condition. */
+    public static boolean isTrue(Object value) {
         return value != null && value != Boolean.FALSE;
     }
 }

@@ -27,4 +27,12 @@ public final class Results {
     public static Object[] toArray(Object results) {
         return results instanceof Object[] several ? several : new Object[] {results};
     }
+
+    /** The values with another one in front of them. */
+    public static Object[] withFirst(Object first, Object[] rest) {
+        Object[] all = new Object[rest.length + 1];
+        all[0] = first;
+        System.arraycopy(rest, 0, all, 1, rest.length);
+        return all;
+    }
 }

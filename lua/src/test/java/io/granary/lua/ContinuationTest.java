@@ -26,7 +26,7 @@ class ContinuationTest {
     }
 
     private LuaEngine suspending() {
-        return new LuaEngine(new ScriptRunner.Host() {
+        return ScriptRunner.newEngine(new ScriptRunner.Host() {
             @Override
             public void check() {
                 Continuation.suspend(scripts);
@@ -43,7 +43,7 @@ class ContinuationTest {
                 + "if i % 1000 == 0 then coroutine.yield() end end return s end) local s repeat s = co() until s return s"})
     void aScriptGoesOnWhereItWasSuspended(String script) {
         LuaEngine engine = suspending();
-        LuaFunction function = Chunk.parse(LuaString.of(script), "@user_script").toFunction(engine.newGlobals());
+        LuaFunction function = Chunk.parse(LuaString.of(script), "@user_script", _ -> { }).toFunction(engine.newGlobals());
         AtomicReference<Object> result = new AtomicReference<>();
         Continuation run = new Continuation(scripts, () -> result.set(engine.run(function)));
         int slices = 0;
@@ -57,14 +57,14 @@ class ContinuationTest {
 
     @Test
     void whatTheHostThrowsLeavesACoroutine() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host() {
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host() {
             @Override
             public void check() {
                 throw new IllegalStateException("killed");
             }
         });
         String script = "while true do pcall(coroutine.wrap(function() while true do end end)) end";
-        LuaFunction function = Chunk.parse(LuaString.of(script), "@user_script").toFunction(engine.newGlobals());
+        LuaFunction function = Chunk.parse(LuaString.of(script), "@user_script", _ -> { }).toFunction(engine.newGlobals());
         assertEquals("killed", assertThrows(IllegalStateException.class, () -> engine.run(function)).getMessage());
     }
 }

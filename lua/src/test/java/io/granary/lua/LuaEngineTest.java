@@ -24,11 +24,11 @@ class LuaEngineTest {
     }
 
     private static LuaFunction function(LuaEngine engine, String script) {
-        return Chunk.parse(LuaString.of(script), "@user_script").toFunction(engine.newGlobals());
+        return Chunk.parse(LuaString.of(script), "@user_script", _ -> { }).toFunction(engine.newGlobals());
     }
 
     private static LuaEngine killing() {
-        return new LuaEngine(new ScriptRunner.Host() {
+        return ScriptRunner.newEngine(new ScriptRunner.Host() {
             @Override
             public void check() {
                 throw new Killed();
@@ -64,14 +64,14 @@ class LuaEngineTest {
     @ValueSource(strings = {"return ('x'):rep(2^31 - 1)", "local s = 'x' while true do s = s .. s end",
         "local t = {} for i = 1, 1e9 do t[i] = i end", "local t = {} for i = 1, 1e9 do t[-i] = i end"})
     void theHostIsAskedBeforeLargeAllocations(String script) {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaFunction function = function(engine, script);
         assertEquals("not enough memory", assertThrows(LuaError.class, () -> engine.run(function)).getMessage());
     }
 
     @Test
     void aLongStringIsBuiltFromPartsOfAnySize() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         assertEquals(true, engine.run(function(engine, """
                 local parts, whole = {}, ''
                 for i = 1, 40 do
@@ -85,7 +85,7 @@ class LuaEngineTest {
     @Test
     void theHostIsCalledAfterSomeMegabytesOfSmallTables() {
         AtomicInteger checks = new AtomicInteger();
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host() {
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host() {
             @Override
             public void check() {
                 checks.incrementAndGet();
@@ -98,7 +98,7 @@ class LuaEngineTest {
 
     @Test
     void anErrorTellsWhereItWasRaised() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaFunction function = function(engine, "local t = {err = 'x'}\nerror(t)");
         LuaError error = assertThrows(LuaError.class, () -> engine.run(function));
         assertEquals("@user_script", error.source());
@@ -108,14 +108,14 @@ class LuaEngineTest {
 
     @Test
     void aFunctionOfTheHostGetsArgumentsAndReturnsResults() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaTable globals = engine.newGlobals();
         globals.set("twice", new JavaFunction(call -> Results.of(call.number(1) * 2, call.string(2))));
-        Chunk chunk = Chunk.parse(LuaString.of("local a, b = twice(21, 'x') return a, b"), "@user_script");
+        Chunk chunk = Chunk.parse(LuaString.of("local a, b = twice(21, 'x') return a, b"), "@user_script", _ -> { });
         Object[] results = (Object[]) engine.run(chunk.toFunction(globals));
         assertEquals(42.0, results[0]);
         assertEquals(LuaString.of("x"), results[1]);
-        Chunk wrong = Chunk.parse(LuaString.of("\ntwice({})"), "@user_script");
+        Chunk wrong = Chunk.parse(LuaString.of("\ntwice({})"), "@user_script", _ -> { });
         assertEquals("user_script:2: bad argument #1 to 'twice' (number expected, got table)",
                 assertThrows(LuaError.class, () -> engine.run(wrong.toFunction(globals))).getMessage());
     }
@@ -126,7 +126,7 @@ class LuaEngineTest {
         "'local x = 1 local function f() return %s f() end return pcall(f)', stack overflow",
         "'local t = {} t.a = t return pcall(function() return t%s end)', function or expression too complex"})
     void deepNestingIsAnError(String script, String message) {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         String text = script.replace("return %s", "return " + "x + ".repeat(3000)).replace("t%s", "t" + ".a".repeat(3000));
         Object error;
         try {
@@ -140,26 +140,26 @@ class LuaEngineTest {
 
     @Test
     void whatAScriptDoesToTheGlobalsOfTheEngineEndsWithIt() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaTable globals = engine.newGlobals();
-        engine.run(Chunk.parse(LuaString.of("setfenv(0, {})"), "@user_script").toFunction(globals));
+        engine.run(Chunk.parse(LuaString.of("setfenv(0, {})"), "@user_script", _ -> { }).toFunction(globals));
         assertSame(globals, engine.state().globals());
     }
 
     @Test
     void enginesShareAChunkButNoData() {
-        Chunk chunk = Chunk.parse(LuaString.of("count = (count or 0) + 1 return count"), "@user_script");
-        LuaEngine first = new LuaEngine(new ScriptRunner.Host());
+        Chunk chunk = Chunk.parse(LuaString.of("count = (count or 0) + 1 return count"), "@user_script", _ -> { });
+        LuaEngine first = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaTable globals = first.newGlobals();
         first.run(chunk.toFunction(globals));
         assertEquals(2.0, first.run(chunk.toFunction(globals)));
-        LuaEngine second = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine second = ScriptRunner.newEngine(new ScriptRunner.Host());
         assertEquals(1.0, second.run(chunk.toFunction(second.newGlobals())));
     }
 
     @Test
     void anExceptionOfTheHostLeavesAllProtectedCalls() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        LuaEngine engine = ScriptRunner.newEngine(new ScriptRunner.Host());
         LuaTable globals = engine.newGlobals();
         Killed killed = new Killed();
         AtomicInteger calls = new AtomicInteger();
@@ -167,7 +167,7 @@ class LuaEngineTest {
             calls.incrementAndGet();
             throw killed;
         }));
-        Chunk chunk = Chunk.parse(LuaString.of("pcall(pcall, stop) stop()"), "@user_script");
+        Chunk chunk = Chunk.parse(LuaString.of("pcall(pcall, stop) stop()"), "@user_script", _ -> { });
         assertSame(killed, assertThrows(Killed.class, () -> engine.run(chunk.toFunction(globals))));
         assertEquals(1, calls.get());
     }

@@ -51,7 +51,7 @@ class ScriptDifferentialTest {
 
     private static String syntaxError(String script) {
         try {
-            Chunk.parse(LuaString.of(script), "@script");
+            Chunk.parse(LuaString.of(script), "@script", _ -> { });
             return "correct";
         } catch (LuaError error) {
             return error.getMessage();

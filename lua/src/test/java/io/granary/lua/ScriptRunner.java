@@ -2,6 +2,7 @@ package io.granary.lua;
 
 import io.granary.lua.interpreter.Chunk;
 import io.granary.lua.interpreter.LuaEngine;
+import io.granary.lua.library.cjson.JsonSettings;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -38,11 +39,11 @@ final class ScriptRunner {
     }
 
     ScriptRunner(LuaHost host) {
-        engine = new LuaEngine(host);
+        engine = newEngine(host);
         LuaTable globals = engine.newGlobals();
         globals.set("ARGV", arguments);
         protect(globals);
-        wrapper = Chunk.parse(LuaString.of(WRAPPER), "@user_script").toFunction(globals);
+        wrapper = Chunk.parse(LuaString.of(WRAPPER), "@user_script", _ -> { }).toFunction(globals);
     }
 
     /** Redis makes unknown globals an error, and its tables read-only. */
@@ -96,5 +97,10 @@ final class ScriptRunner {
         public double processorSeconds() {
             return 0.5;
         }
+    }
+
+    /** An engine with the default settings of {@code cjson}. */
+    static LuaEngine newEngine(LuaHost host) {
+        return new LuaEngine(host, new JsonSettings());
     }
 }

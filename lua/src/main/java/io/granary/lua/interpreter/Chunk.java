@@ -24,16 +24,11 @@ public final class Chunk {
     }
 
     /**
-     * Parses a text.
+     * Parses a text, and shows the syntax tree to a reader.
      *
      * @param name the name of the chunk for messages: see {@link io.granary.lua.ChunkName}
      * @throws LuaError with Lua's message if the text is not valid Lua
      */
-    public static Chunk parse(LuaString text, String name) {
-        return parse(text, name, 0);
-    }
-
-    /** As the other method, and shows the syntax tree to a reader. */
     public static Chunk parse(LuaString text, String name, Consumer<FunctionBody> reader) {
         return parse(text, name, 0, reader);
     }
@@ -53,11 +48,7 @@ public final class Chunk {
     }
 
     /** @param levels the number of levels of syntax that are already used up */
-    static Chunk parse(LuaString text, String name, int levels) {
-        return parse(text, name, levels, _ -> { });
-    }
-
-    private static Chunk parse(LuaString text, String name, int levels, Consumer<FunctionBody> reader) {
+    static Chunk parse(LuaString text, String name, int levels, Consumer<FunctionBody> reader) {
         try {
             FunctionBody syntax = Parser.parse(text, name, levels);
             reader.accept(syntax);

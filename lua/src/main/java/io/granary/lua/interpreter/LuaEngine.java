@@ -22,10 +22,10 @@ import io.granary.lua.library.struct.StructLibrary;
  * times:
  *
  * <pre>{@code
- * LuaEngine engine = new LuaEngine(host);
+ * LuaEngine engine = new LuaEngine(host, new JsonSettings());
  * LuaTable globals = engine.newGlobals();
  * globals.set("redis", functionsOfTheHost);
- * Object results = engine.run(Chunk.parse(text, "@user_script").toFunction(globals));
+ * Object results = engine.run(Chunk.parse(text, "@user_script", _ -> { }).toFunction(globals));
  * }</pre>
  */
 public final class LuaEngine {
@@ -33,10 +33,6 @@ public final class LuaEngine {
     private final LuaState state;
     private final LuaTable strings = StringLibrary.table();
     private final JsonSettings jsonSettings;
-
-    public LuaEngine(LuaHost host) {
-        this(host, new JsonSettings());
-    }
 
     /** @param jsonSettings the settings of {@code cjson}, which engines may share */
     public LuaEngine(LuaHost host, JsonSettings jsonSettings) {
@@ -47,7 +43,7 @@ public final class LuaEngine {
 
     private static LuaFunction load(LuaState state, LuaString text, String name, int levels) {
         state.reserve(Chunk.bytesToParse(text));
-        return Chunk.parse(text, name, levels).toFunction(state.globals());
+        return Chunk.parse(text, name, levels, _ -> { }).toFunction(state.globals());
     }
 
     public LuaState state() {

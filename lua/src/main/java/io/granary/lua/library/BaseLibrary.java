@@ -3,16 +3,14 @@ package io.granary.lua.library;
 import io.granary.lua.Activation;
 import io.granary.lua.Call;
 import io.granary.lua.JavaFunction;
-import io.granary.lua.LightUserdata;
 import io.granary.lua.LuaError;
 import io.granary.lua.LuaFunction;
-import io.granary.lua.LuaObject;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
 import io.granary.lua.LuaType;
 import io.granary.lua.LuaUserdata;
 import io.granary.lua.Metamethod;
-import io.granary.lua.NumberText;
+import io.granary.lua.Operations;
 import io.granary.lua.Results;
 import java.util.Arrays;
 
@@ -55,8 +53,7 @@ public final class BaseLibrary {
     }
 
     private static Object assertTrue(Call call) {
-        Object value = call.any(1);
-        if (value == null || value == Boolean.FALSE) {
+        if (!Operations.isTrue(call.any(1))) {
             throw call.error(call.isNil(2) ? "assertion failed!" : call.string(2).upToZero());
         }
         return Results.of(call.arguments());
@@ -141,8 +138,7 @@ public final class BaseLibrary {
     private static Object toNumber(Call call) {
         int base = call.index(2, 10);
         if (base == 10) {
-            Object value = call.any(1);
-            return value instanceof Double ? value : value instanceof LuaString text ? NumberText.parse(text) : null;
+            return Operations.toNumber(call.any(1));
         }
         LuaString digits = call.string(1);
         if (base < 2 || base > 36) {

@@ -50,10 +50,7 @@ public final class CoroutineLibrary {
         Coroutine coroutine = coroutine(call);
         try {
             Object[] results = resume(call, coroutine, Arrays.copyOfRange(call.arguments(), 1, call.count()));
-            Object[] all = new Object[results.length + 1];
-            all[0] = true;
-            System.arraycopy(results, 0, all, 1, results.length);
-            return Results.of(all);
+            return Results.of(Results.withFirst(true, results));
         } catch (LuaError error) {
             return Results.of(false, error.value());
         }

@@ -3,6 +3,7 @@ package io.granary.lua.library;
 import io.granary.lua.Call;
 import io.granary.lua.LuaBuffer;
 import io.granary.lua.LuaString;
+import io.granary.lua.NumberText;
 
 /** {@code string.format}, whose formats are those of printf. */
 final class FormatFunction {
@@ -41,7 +42,7 @@ final class FormatFunction {
         switch (specifier.conversion()) {
             case 'c' -> result.append(LuaString.of(specifier.character(toCharacter(call.number(argument)))));
             case 'd', 'i' -> result.append(LuaString.of(specifier.integer(call.integer(argument))));
-            case 'o', 'u', 'x', 'X' -> result.append(LuaString.of(specifier.unsigned(toUnsigned(call.number(argument)))));
+            case 'o', 'u', 'x', 'X' -> result.append(LuaString.of(specifier.unsigned(NumberText.toUnsigned(call.number(argument)))));
             case 'e', 'E', 'f', 'g', 'G' -> result.append(LuaString.of(specifier.decimal(call.number(argument))));
             case 'q' -> quote(call.string(argument), result);
             case 's' -> {
@@ -60,12 +61,6 @@ final class FormatFunction {
     /** Converts a number to a character. If it does not fit 32 bits, the result is the zero character, as on x86. */
     private static int toCharacter(double value) {
         return value > Integer.MIN_VALUE - 1.0 && value < Integer.MAX_VALUE + 1.0 ? (int) value : 0;
-    }
-
-    /** Converts a number to the bits of an unsigned integer, as x86 does. */
-    private static long toUnsigned(double value) {
-        return value >= 0x1p63 ? value < 0x1p64 ? (long) (value - 0x1p63) ^ Long.MIN_VALUE : 0
-                : value >= -0x1p63 ? (long) value : Long.MIN_VALUE;
     }
 
     private static void quote(LuaString text, LuaBuffer result) {

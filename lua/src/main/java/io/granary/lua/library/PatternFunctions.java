@@ -3,6 +3,7 @@ package io.granary.lua.library;
 import io.granary.lua.Call;
 import io.granary.lua.JavaFunction;
 import io.granary.lua.LuaString;
+import io.granary.lua.Operations;
 import io.granary.lua.Results;
 
 /** {@code find}, {@code match} and {@code gmatch}. */
@@ -24,7 +25,7 @@ final class PatternFunctions {
         LuaString text = call.string(1);
         LuaString pattern = call.string(2);
         int start = (int) Math.min(Math.max(StringLibrary.position(call.integer(3, 1), text.length()) - 1, 0), text.length());
-        if (find && (isTrue(call.get(4)) || isPlain(pattern))) {
+        if (find && (Operations.isTrue(call.get(4)) || isPlain(pattern))) {
             int found = indexOf(call, text.bytes(), pattern.bytes(), start);
             return found < 0 ? null : Results.of((double) (found + 1), (double) (found + pattern.length()));
         }
@@ -40,10 +41,6 @@ final class PatternFunctions {
             }
         }
         return null;
-    }
-
-    private static boolean isTrue(Object value) {
-        return value != null && value != Boolean.FALSE;
     }
 
     private static boolean isPlain(LuaString pattern) {

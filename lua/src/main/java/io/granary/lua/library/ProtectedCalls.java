@@ -58,12 +58,6 @@ final class ProtectedCalls {
     }
 
     private static Object succeeded(Object results) {
-        if (!(results instanceof Object[] several)) {
-            return Results.of(true, results);
-        }
-        Object[] all = new Object[several.length + 1];
-        all[0] = true;
-        System.arraycopy(several, 0, all, 1, several.length);
-        return Results.of(all);
+        return results instanceof Object[] several ? Results.of(Results.withFirst(true, several)) : Results.of(true, results);
     }
 }

@@ -35,8 +35,7 @@ final class SortFunction {
         if (order == null) {
             return Operations.less(call, a, b);
         }
-        Object result = Results.first(call.invoke(order, a, b));
-        return result != null && result != Boolean.FALSE;
+        return Operations.isTrue(Results.first(call.invoke(order, a, b)));
     }
 
     /** Exchanges two elements if the second one is less than the first. */

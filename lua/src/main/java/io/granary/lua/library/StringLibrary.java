@@ -10,9 +10,6 @@ import io.granary.lua.Results;
 /** The functions of {@code string}, except those for patterns and formats. Letters are those of ASCII. */
 public final class StringLibrary {
 
-    /** The maximum number of values that one call of {@code byte} can return, including its arguments. */
-    private static final int STACK_MAX = 8000;
-
     /** The header of Lua 5.1 on a machine of 64 bits. */
     private static final String BYTECODE = "\33LuaQ\0\1\4\b\4\b\0";
 
@@ -62,7 +59,7 @@ public final class StringLibrary {
             return Results.none();
         }
         int count = (int) last - from + 1;
-        if (count + call.count() > STACK_MAX) {
+        if (count + call.count() > Call.VALUES_MAX) {
             throw call.error("stack overflow (string slice too long)");
         }
         Object[] values = new Object[count];

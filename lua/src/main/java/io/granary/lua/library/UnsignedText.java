@@ -1,5 +1,7 @@
 package io.granary.lua.library;
 
+import io.granary.lua.NumberText;
+
 /** Parses unsigned 64-bit integers in any base, as strtoul does. A minus sign gives the two's complement. */
 final class UnsignedText {
 
@@ -28,7 +30,7 @@ final class UnsignedText {
         if (at == start || (end < text.length && text[end] != 0)) {
             return null;
         }
-        return toDouble(overflow ? -1 : negative ? -value : value);
+        return NumberText.ofUnsigned(overflow ? -1 : negative ? -value : value);
     }
 
     private static int skipBlanks(byte[] text, int from) {
@@ -37,11 +39,5 @@ final class UnsignedText {
             at++;
         }
         return at;
-    }
-
-    /** Converts an unsigned number to the nearest double. */
-    private static double toDouble(long unsigned) {
-        // The lowest bit is kept when the number is halved, so that ties are still rounded correctly.
-        return unsigned >= 0 ? unsigned : (double) (unsigned >>> 1 | (unsigned & 1)) * 2;
     }
 }

@@ -237,11 +237,8 @@ abstract class ExpressionParser {
     /** The expression as a single value that cannot be assigned to. */
     private static Expression parenthesized(Expression inner) {
         return switch (inner) {
-            case Expression.Local local -> new Expression.Parenthesized(local);
-            case Expression.Outer outer -> new Expression.Parenthesized(outer);
-            case Expression.Call call -> new Expression.Parenthesized(call);
-            case Expression.MethodCall call -> new Expression.Parenthesized(call);
-            case Expression.Vararg vararg -> new Expression.Parenthesized(vararg);
+            case Expression.Local _, Expression.Outer _, Expression.Call _, Expression.MethodCall _, Expression.Vararg _ ->
+                    new Expression.Parenthesized(inner);
             default -> inner;
         };
     }

@@ -23,7 +23,7 @@ final class StructPacker {
         while (format.next()) {
             appendZeros(format.padding(packed.length()));
             if (format.isInteger()) {
-                appendInteger(toBits(nextNumber()), format.size());
+                appendInteger(NumberText.toUnsigned(nextNumber()), format.size());
             } else {
                 appendOther(format.option());
             }
@@ -62,11 +62,6 @@ final class StructPacker {
         for (int i = 0; i < count; i++) {
             packed.append(0);
         }
-    }
-
-    /** Converts a number to the 64 bits of an integer. If it does not fit, the result is that of x86. */
-    private static long toBits(double number) {
-        return number >= 0x1p63 ? NumberText.toLong(number - 0x1p63) ^ Long.MIN_VALUE : NumberText.toLong(number);
     }
 
     private void appendInteger(long bits, int size) {

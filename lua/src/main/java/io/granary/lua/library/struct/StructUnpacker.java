@@ -89,7 +89,7 @@ final class StructUnpacker {
             long sign = -1L << (format.size() * Byte.SIZE - 1);
             return (bits & sign) == 0 ? bits : bits | sign;
         }
-        return bits >= 0 ? bits : (bits >>> 1 | (bits & 1)) * 2.0;
+        return NumberText.ofUnsigned(bits);
     }
 
     /** Removes the previous value from the results. It is the length of the string that follows. */
