@@ -20,8 +20,6 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** CLUSTER FOLLOW, with which operators and tools make the cluster replicate an external server, and the internal CLUSTER FOLLOWED. */
 public final class FollowCommands {
@@ -29,18 +27,14 @@ public final class FollowCommands {
     private static final int PORT_MAX = 65535;
 
     private final boolean clustered;
-    private final Following following;
     private final PlanChanges plans;
     private final FollowedCommand followed;
     private final Body<NodeCall> reports;
     private final NodeThreads threads;
 
     /** @param reports runs the other subcommands of CLUSTER FOLLOW */
-    public FollowCommands(
-            boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports,
-            NodeThreads threads) {
+    public FollowCommands(boolean clustered, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports, NodeThreads threads) {
         this.clustered = clustered;
-        this.following = following;
         this.plans = plans;
         this.followed = followed;
         this.reports = reports;
@@ -73,15 +67,15 @@ public final class FollowCommands {
             FollowPlan plan = plan(call);
             replyLater(call, () -> plans.start(plan));
         } else if (call.is(2, "END") && call.argc() == 3) {
-            replyLater(call, () -> end(Phase.ENDED));
+            replyLater(call, () -> plans.end(Phase.ENDED));
         } else if (call.is(2, "END") && call.argc() == 4) {
             forRunner(call, plans::endFor);
         } else if (call.is(2, "RUNNER") && call.argc() == 4) {
             forRunner(call, plans::confirm);
         } else if (call.is(2, "STOP") && call.argc() == 3) {
-            replyLater(call, () -> end(Phase.STOPPED));
+            replyLater(call, () -> plans.end(Phase.STOPPED));
         } else if (call.is(2, "STOP") && call.argc() == 4 && call.is(3, "DISCARD")) {
-            replyLater(call, this::discard);
+            replyLater(call, plans::discard);
         } else {
             reports.run(call);
         }
@@ -97,10 +91,11 @@ public final class FollowCommands {
         return new StartArguments(call, end).plan(from);
     }
 
-    private void replyLater(NodeCall call, Supplier<@Nullable String> task) {
+    private void replyLater(NodeCall call, Runnable task) {
         DeferredReply.answer(call, work -> threads.startVirtual("follow", work), () -> {
             try {
-                return task.get();
+                task.run();
+                return null;
             } catch (CommandException refusal) {
                 return refusal.text();
             }
@@ -108,25 +103,9 @@ public final class FollowCommands {
     }
 
     private void forRunner(NodeCall call, ObjLongConsumer<String> task) {
-        String runner = new StartArguments(call, call.argc()).text(3);
+        String runner = call.request().toText(3);
         long connection = call.session().id();
-        replyLater(call, () -> {
-            task.accept(runner, connection);
-            return null;
-        });
-    }
-
-    private @Nullable String end(Phase phase) {
-        plans.end(phase);
-        return null;
-    }
-
-    private @Nullable String discard() {
-        FollowPlan plan = following.plan();
-        if (plan == null || plan.hasEnded()) {
-            throw FollowedCommand.NO_PLAN;
-        }
-        return plans.discard(plan);
+        replyLater(call, () -> task.accept(runner, connection));
     }
 
     /** The arguments of {@code CLUSTER FOLLOW START host port [TLS] [AUTH username password] [STANDALONE n] [LEAVEOUT entry ...]}. */

@@ -1,5 +1,6 @@
 package io.granary.node.features.following;
 
+import io.granary.node.network.Login;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,10 @@ public record FollowPlan(
     /** The slot of the links' own keys. Its owner is the runner. */
     public static int home(int standaloneServer) {
         return standaloneServer < 0 ? CLUSTER_HOME : StandaloneDatabases.slotOfServer(standaloneServer);
+    }
+
+    public Login login() {
+        return new Login(username, password);
     }
 
     /** Whether the nodes apply the changes of the upstream. */

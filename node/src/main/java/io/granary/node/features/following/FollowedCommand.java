@@ -19,7 +19,6 @@ import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -168,10 +167,7 @@ public final class FollowedCommand {
     private void take(ClientSession session, FollowPlan plan) {
         DispatchServices shared = services.get();
         BackgroundCommands own = commands.apply(session);
-        int first = firstDatabase(plan.standaloneServer());
-        Steps steps = new Steps(
-                shared, own, new Marker(Objects.requireNonNull(shared.table().find("SET")), first),
-                following.takesSteps(plan), first, plan.isOfPair());
+        Steps steps = new Steps(shared, own, following.takesSteps(plan), firstDatabase(plan.standaloneServer()), plan.isOfPair());
         StepStream stream = new StepStream(
                 shared, replicas, changes, own, steps, session.channel(), () -> announce.accept(session));
         connector.takeOver(session, stream, stream);

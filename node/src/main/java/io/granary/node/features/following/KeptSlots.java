@@ -4,7 +4,6 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /** Writes the {@link Marker markers} of the slots whose keys a switchover keeps. Not thread-safe. */
@@ -21,7 +20,7 @@ public final class KeptSlots implements AutoCloseable {
     public KeptSlots(DispatchServices services, BackgroundCommands commands) {
         this.commands = commands;
         keyspace = services.keyspace();
-        marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
+        marker = new Marker(services, 0);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.granary.node.features.following;
 
 import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
@@ -10,6 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +37,8 @@ public final class Marker {
     private long position;
 
     /** @param database the database of the markers, whichever one a step has selected */
-    Marker(Command<NodeCall> set, int database) {
-        this.set = set;
+    Marker(DispatchServices services, int database) {
+        set = Objects.requireNonNull(services.table().find(SET));
         this.database = database;
     }
 

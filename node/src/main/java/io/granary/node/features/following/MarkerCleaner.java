@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -171,7 +172,7 @@ public final class MarkerCleaner implements AutoCloseable {
             return 0;
         }
         byte[] marker = ReservedNames.marker(store.slot());
-        StoreFilter ofRunner = record -> ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record))
+        LongPredicate ofRunner = record -> ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record))
                 && !Arrays.equals(store.key(record), marker);
         long[] count = new long[1];
         long cursor = 0;
@@ -179,7 +180,7 @@ public final class MarkerCleaner implements AutoCloseable {
             StripeLock lock = keyspace.lock(store.slot());
             lock.lock();
             try {
-                cursor = store.table().scan(cursor, SCAN_BATCH, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
+                cursor = store.table().scan(cursor, SCAN_BATCH, record -> count[0] += ofRunner.test(record) ? 1 : 0);
             } finally {
                 lock.unlock();
             }
@@ -187,20 +188,15 @@ public final class MarkerCleaner implements AutoCloseable {
         return count[0] > 0 && delete(store, ofRunner, deletions) ? 0 : count[0];
     }
 
-    /** Selects records of one store. */
-    private interface StoreFilter {
-        boolean accepts(long record);
-    }
-
     /** Deletes some keys of a store. Returns false if this node may not do so at the moment, and has such keys. */
-    private boolean delete(SlotStore store, StoreFilter wanted, BackgroundCommands deletions) {
+    private boolean delete(SlotStore store, LongPredicate wanted, BackgroundCommands deletions) {
         long[] cursor = new long[1];
         boolean ran;
         do {
             ran = deletions.inSlot(store.slot(), () -> {
                 List<Long> found = new ArrayList<>();
                 cursor[0] = store.table().scan(cursor[0], SCAN_BATCH, record -> {
-                    if (wanted.accepts(record)) {
+                    if (wanted.test(record)) {
                         found.add(record);
                     }
                 });

@@ -56,23 +56,20 @@ public final class PlanChanges {
         this.threads = threads;
     }
 
-    /** Puts a plan in force. Returns an error, or null. */
-    @Nullable String start(FollowPlan plan) {
+    /** Puts a plan in force. */
+    void start(FollowPlan plan) {
         requireNoPair();
         FollowPlan current = following.inForce();
         if (current != null) {
-            return "ERR This cluster follows " + current.host() + ":" + current.port() + " already";
+            throw Errors.err("This cluster follows " + current.host() + ":" + current.port() + " already");
         }
         String server = Integer.toString(plan.standaloneServer());
-        String problem = problem("CHECK", server);
-        if (problem != null) {
-            return problem;
-        }
+        requireNone(problem("CHECK", server));
         following.agree(plan);
         // A client may have written until its node learned of the plan.
-        problem = problem("CHECK", server, Long.toString(plan.firstCopyNumber()));
+        String problem = problem("CHECK", server, Long.toString(plan.firstCopyNumber()));
         following.agree(plan.in(problem == null ? Phase.FOLLOWING : Phase.STOPPED));
-        return problem;
+        requireNone(problem);
     }
 
     /**
@@ -219,8 +216,12 @@ public final class PlanChanges {
         }
     }
 
-    /** Deletes the copy. Clients may write when it is gone. Returns an error, or null. */
-    @Nullable String discard(FollowPlan plan) {
+    /** Deletes the copy. Clients may write when it is gone. */
+    void discard() {
+        FollowPlan plan = following.plan();
+        if (plan == null || plan.hasEnded()) {
+            throw FollowedCommand.NO_PLAN;
+        }
         requireNoPair();
         following.agree(plan.in(Phase.DISCARDING));
         String problem;
@@ -228,10 +229,8 @@ public final class PlanChanges {
             LockSupport.parkNanos(POLL_NANOS);
             problem = problem("CHECK", Integer.toString(plan.standaloneServer()), Long.toString(plan.firstCopyNumber()));
         } while (KEYS.text().equals(problem) && isDiscarding(plan));
-        if (problem == null) {
-            following.agree(plan.in(Phase.STOPPED));
-        }
-        return problem;
+        requireNone(problem);
+        following.agree(plan.in(Phase.STOPPED));
     }
 
     private void requireNoPair() {
@@ -241,9 +240,15 @@ public final class PlanChanges {
         }
     }
 
-    /** Checks that no node has keys, including in standalone servers. Returns the first error, or null. */
-    public @Nullable String problemOfKeys() {
-        return problem("CHECK", Integer.toString(Keyspace.ALL_SERVERS));
+    /** Checks that no node has keys, including in standalone servers. Throws the first error. */
+    public void requireNoKeys() {
+        requireNone(problem("CHECK", Integer.toString(Keyspace.ALL_SERVERS)));
+    }
+
+    private static void requireNone(@Nullable String problem) {
+        if (problem != null) {
+            throw new CommandException(problem);
+        }
     }
 
     /** Whether no other operator has ended the plan, and this node has not stopped. */

@@ -6,7 +6,6 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
-import java.util.Objects;
 
 /** The {@link Marker}s of all slots of a cluster, as their owners have reported them. */
 public final class SlotMarkers {
@@ -20,7 +19,7 @@ public final class SlotMarkers {
      */
     public static String text(DispatchServices services, SlotSet slots) {
         Keyspace keyspace = services.keyspace();
-        Marker marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
+        Marker marker = new Marker(services, 0);
         StringBuilder text = new StringBuilder();
         for (int slot : slots.toArray()) {
             StripeLock lock = keyspace.lock(slot);

@@ -95,12 +95,12 @@ final class Steps {
     private boolean done;
 
     /** @param inForce whether the plan that the runner follows is still in force */
-    Steps(DispatchServices services, BackgroundCommands commands, Marker marker, BooleanSupplier inForce, int first, boolean standby) {
+    Steps(DispatchServices services, BackgroundCommands commands, BooleanSupplier inForce, int first, boolean standby) {
         this.services = services;
         this.keyspace = services.keyspace();
         this.numbers = keyspace.numbers();
         this.commands = commands;
-        this.marker = marker;
+        this.marker = new Marker(services, first);
         this.inForce = inForce;
         this.first = first;
         this.standby = standby;

@@ -51,7 +51,7 @@ public final class FollowingFeature implements NodeFeature {
         pair = new PairOfSites(services, plans, runner, activeSite, replicas, registry);
         section = new FollowingSection(following, runner, oldServers, pair);
         Body<NodeCall> reports = new LinkReports(runner, oldServers, pair, services)::run;
-        commands = new FollowCommands(clustered, following, plans, followed, call -> {
+        commands = new FollowCommands(clustered, plans, followed, call -> {
             String name = call.request().toText(2).toUpperCase(Locale.ROOT);
             Objects.requireNonNullElse(pair.subcommand(name), reports).run(call);
         }, services.threads());

@@ -21,19 +21,7 @@ import org.jspecify.annotations.Nullable;
  * {@code # Following}: on each node of a pair its state, and on the runner whether the changes of the upstream arrive. The metrics and the
  * tools read it.
  */
-final class FollowingSection implements InfoSection {
-
-    private final Following following;
-    private final Runner runner;
-    private final OldServers oldServers;
-    private final PairOfSites pair;
-
-    FollowingSection(Following following, Runner runner, OldServers oldServers, PairOfSites pair) {
-        this.following = following;
-        this.runner = runner;
-        this.oldServers = oldServers;
-        this.pair = pair;
-    }
+record FollowingSection(Following following, Runner runner, OldServers oldServers, PairOfSites pair) implements InfoSection {
 
     @Override
     public String heading() {

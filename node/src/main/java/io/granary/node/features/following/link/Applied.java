@@ -8,7 +8,6 @@ package io.granary.node.features.following.link;
 public record Applied(String id, Checkpoint checkpoint) {
 
     public static Applied of(LinkState state) {
-        return new Applied(state.id(), new Checkpoint(
-                ResumePoint.inLog(state.offset(), state.database()), SlotCopies.parse(state.slots()), LastSteps.parse(state.last()), 0));
+        return new Applied(state.id(), state.checkpoint());
     }
 }

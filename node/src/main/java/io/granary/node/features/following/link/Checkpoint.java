@@ -19,6 +19,17 @@ public record Checkpoint(ResumePoint point, long[] copyNumbers, long[] previous,
         return new Checkpoint(point, numbers, previous, timeNanos);
     }
 
+    /** The same checkpoint, without these slots and their steps. */
+    Checkpoint without(SlotSet lost) {
+        long[] otherCopyNumbers = copyNumbers.clone();
+        long[] otherSteps = previous.clone();
+        lost.forEach(slot -> {
+            otherCopyNumbers[slot] = 0;
+            otherSteps[slot] = 0;
+        });
+        return new Checkpoint(point, otherCopyNumbers, otherSteps, timeNanos);
+    }
+
     /** The slots that the link has at this point. A lightly loaded link calls this after each write, so the loop has no calls. */
     public SlotSet slots() {
         long[] words = new long[Slot.COUNT / Long.SIZE];

@@ -88,8 +88,8 @@ final class Copy implements AutoCloseable {
         return null;
     }
 
-    /** Writes the journal that describes the files. */
-    private void writeJournal() throws IOException {
+    /** Writes the journal that describes the files. The receiver calls this when the whole snapshot has arrived. */
+    void writeJournal() throws IOException {
         Journal.of(runner, number, id, snapshot != null && snapshot.isComplete() ? snapshot.received() : 0).write(directory);
     }
 
@@ -139,11 +139,6 @@ final class Copy implements AutoCloseable {
 
     void keysTotal(long keys) {
         keysTotal = keys;
-    }
-
-    /** Called when the whole snapshot has arrived. */
-    void snapshotArrived() throws IOException {
-        writeJournal();
     }
 
     ReceivedLog log() {

@@ -96,7 +96,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
         target = new Target(plan, shard);
         lineage = new Lineage(target.isStandby());
         servers = new UpstreamServers(plan, kind.queries(plan), shard, services);
-        upstreamReceiver = new UpstreamReceiver(plan, kind, servers, lineage, services, directory, this, lag);
+        upstreamReceiver = new UpstreamReceiver(plan, servers, lineage, services, directory, this, lag);
         connections = new OwnerConnections(services);
         thread = services.threads().unstarted("follow-steps", () -> run(isNew));
     }
@@ -181,7 +181,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
             return null;
         }
         Copy resumed = Copy.resume(state, directory, runner, wakeup);
-        if (last == null && kind.swapsRoles()) {
+        if (last == null && target.isStandby()) {
             // a switchover has stored the state, and no runner has sent a step
             resumed.earlierRunnersEnded(state.offset());
         }
@@ -472,7 +472,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
             wakeup.raise();
         }
         // a primary that has lost power does not close the connection, and writes may be paused until the link has left it
-        boolean leaves = kind.swapsRoles() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.current());
+        boolean leaves = target.isStandby() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.current());
         shard = now;
         servers.onTopology(now);
         if (leaves) {

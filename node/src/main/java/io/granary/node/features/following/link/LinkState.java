@@ -29,15 +29,14 @@ public record LinkState(
         return !id.isEmpty();
     }
 
+    Checkpoint checkpoint() {
+        return new Checkpoint(ResumePoint.inLog(offset, database), SlotCopies.parse(slots), LastSteps.parse(last), 0);
+    }
+
     /** The state of a link that does not have some slots. */
     public LinkState without(SlotSet lost, ClusterView view) {
-        long[] copyNumbers = SlotCopies.parse(slots);
-        long[] previous = LastSteps.parse(last);
-        lost.forEach(slot -> {
-            copyNumbers[slot] = 0;
-            previous[slot] = 0;
-        });
-        return new LinkState(copyNumber, id, offset, database, servers, SlotCopies.text(copyNumbers),
-                LastSteps.text(copyNumbers, previous, view), lineage);
+        Checkpoint kept = checkpoint().without(lost);
+        return new LinkState(copyNumber, id, offset, database, servers, SlotCopies.text(kept.copyNumbers()),
+                LastSteps.text(kept.copyNumbers(), kept.previous(), view), lineage);
     }
 }

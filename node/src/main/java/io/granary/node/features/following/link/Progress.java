@@ -4,8 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.StepException;
 import io.granary.node.system.Clock;
 import io.granary.slots.SlotSet;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +34,7 @@ final class Progress {
     /** Whether this object has seen all steps of the copy. */
     private final boolean fromBeginning;
     /** Oldest first. Never empty. */
-    private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
+    private final List<Checkpoint> checkpoints = new ArrayList<>();
     private long[] previous;
     private long[] copyNumbers;
     /** Whether the copy numbers have changed since the last checkpoint, which shares them otherwise. */
@@ -87,27 +86,13 @@ final class Progress {
 
     /** Stops delivering the changes of a slot. */
     void drop(int slot) {
-        copyNumbers[slot] = 0;
-        slots = null;
-        previous[slot] = 0;
-        changed = true;
-        marked = null;
+        take(slot, 0);
     }
 
     /** Records that the owner has lost the copies of some slots. They must be copied again, wherever the runner rewinds to. */
     void lose(SlotSet lost) {
         lost.forEach(this::drop);
-        List<Checkpoint> all = List.copyOf(checkpoints);
-        checkpoints.clear();
-        for (Checkpoint each : all) {
-            long[] otherCopyNumbers = each.copyNumbers().clone();
-            long[] otherSteps = each.previous().clone();
-            lost.forEach(slot -> {
-                otherCopyNumbers[slot] = 0;
-                otherSteps[slot] = 0;
-            });
-            checkpoints.add(new Checkpoint(each.point(), otherCopyNumbers, otherSteps, each.timeNanos()));
-        }
+        checkpoints.replaceAll(each -> each.without(lost));
     }
 
     /** The position of the last step that each owner has received, by slot. */
@@ -226,15 +211,8 @@ final class Progress {
             checkpoints.add(last);
         }
         checkpoints.add(next);
-        while (checkpoints.size() > 2 && next.timeNanos() - secondTime() > KEPT_NANOS) {
+        while (checkpoints.size() > 2 && next.timeNanos() - checkpoints.get(1).timeNanos() > KEPT_NANOS) {
             checkpoints.removeFirst();
         }
-    }
-
-    private long secondTime() {
-        Checkpoint first = checkpoints.removeFirst();
-        long time = checkpoints.getFirst().timeNanos();
-        checkpoints.addFirst(first);
-        return time;
     }
 }

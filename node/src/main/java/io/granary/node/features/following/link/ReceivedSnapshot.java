@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbVisitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
@@ -129,15 +130,15 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     // ---- the thread that reads
 
-    /** Reads from the beginning. The caller closes the channel. */
-    ReadableByteChannel reading() throws IOException {
-        return new TailingChannel(disk.open(file));
-    }
-
-    /** Waits for the first bytes. Returns the length for an {@link RdbReader}. */
-    long awaitLength() throws IOException {
-        awaitMore(0);
-        return expected > 0 ? expected : RdbReader.UNKNOWN_LENGTH;
+    /** Reads from the beginning, and waits for what has not arrived. */
+    void read(RdbVisitor visitor) throws IOException {
+        try (ReadableByteChannel content = new TailingChannel(disk.open(file))) {
+            // the length is known when the first bytes have arrived
+            awaitMore(0);
+            try (RdbReader reader = new RdbReader(content, expected > 0 ? expected : RdbReader.UNKNOWN_LENGTH, true, _ -> true)) {
+                reader.streamsInParts().read(visitor);
+            }
+        }
     }
 
     /** Waits until the snapshot is complete. */

@@ -29,24 +29,17 @@ final class SlotParts implements AutoCloseable {
 
     /** Adds a request as it is. */
     void add(int slot, int database, MemorySegment bytes, long from, long length) {
-        Part part = part(slot, database);
-        part.requests.append(bytes, from, length);
-        part.count++;
+        request(slot, database).append(bytes, from, length);
     }
 
-    private Part part(int slot, int database) {
+    /** The memory for a request that the caller writes: see {@link Requests}. */
+    NativeBytes request(int slot, int database) {
         Part part = parts.computeIfAbsent(slot, _ -> new Part(database));
         if (part.database != database) {
             part.database = database;
             Requests.select(part.requests, database);
             part.count++;
         }
-        return part;
-    }
-
-    /** The memory for a request that the caller writes: see {@link Requests}. */
-    NativeBytes request(int slot, int database) {
-        Part part = part(slot, database);
         part.count++;
         return part.requests;
     }

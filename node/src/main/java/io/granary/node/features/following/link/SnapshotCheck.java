@@ -3,13 +3,11 @@ package io.granary.node.features.following.link;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
-import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
-import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,9 +46,8 @@ final class SnapshotCheck implements RdbVisitor {
      * @throws CopyFailure if the snapshot cannot be used. A later one may be usable, when the operator has deleted some keys
      */
     boolean run(ReceivedSnapshot snapshot) throws CopyFailure {
-        try (ReadableByteChannel file = snapshot.reading();
-                RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
-            reader.streamsInParts().read(this);
+        try {
+            snapshot.read(this);
             snapshot.awaitEnd();
             return true;
         } catch (IOException failure) {

@@ -7,7 +7,6 @@ import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
-import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.persistence.rdb.RestoreParts;
@@ -19,7 +18,6 @@ import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -84,9 +82,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
      * @throws CopyFailure if the file has been corrupted since its {@link SnapshotCheck}
      */
     ResumePoint run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
-        try (ReadableByteChannel file = snapshot.reading();
-                RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
-            reader.streamsInParts().read(this);
+        try {
+            snapshot.read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
                 throw unreadable;

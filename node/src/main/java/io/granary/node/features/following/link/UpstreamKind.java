@@ -30,12 +30,6 @@ public interface UpstreamKind {
 
     Queries queries(FollowPlan plan);
 
-    /** Whether the links request a compressed log, and a backlog that bridges a network outage. */
-    boolean isDistant();
-
-    /** Whether the cluster and the upstream can swap their roles in a switchover. */
-    boolean swapsRoles();
-
     /** What the operator reads after the reason why a link is held. */
     String adviceIfHeld();
 

@@ -50,7 +50,6 @@ final class UpstreamReceiver implements AutoCloseable {
     }
 
     private final FollowPlan plan;
-    private final UpstreamKind kind;
     private final LinkServices services;
     private final Listener listener;
     private final UpstreamServers servers;
@@ -78,15 +77,13 @@ final class UpstreamReceiver implements AutoCloseable {
      * @param directory where the copies are stored
      * @param lag receives the end of the upstream's log
      */
-    UpstreamReceiver(FollowPlan plan, UpstreamKind kind, UpstreamServers servers, Lineage lineage, LinkServices services,
-            Directory directory,
+    UpstreamReceiver(FollowPlan plan, UpstreamServers servers, Lineage lineage, LinkServices services, Directory directory,
             Listener listener, Lag lag) {
         this.lineage = lineage;
         this.lag = lag;
         this.directory = directory;
         this.servers = servers;
         this.plan = plan;
-        this.kind = kind;
         this.services = services;
         this.listener = listener;
         thread = services.threads().unstarted("follow-intake", this::run);
@@ -177,12 +174,12 @@ final class UpstreamReceiver implements AutoCloseable {
             }
             current.rename(id);
         }
-        services.log().notice("Following " + name() + " from offset " + current.log().end() + " on");
+        services.log().notice("Following " + servers.current() + " from offset " + current.log().end() + " on");
     }
 
     /** Performs the handshake of a replica, up to the reply to PSYNC. */
     private Step psync(ByteConnection upstream, Wish wish) throws IOException {
-        Handshake handshake = new Handshake(new Introduction(login(), NO_PORT, ""), wish);
+        Handshake handshake = new Handshake(new Introduction(plan.login(), NO_PORT, ""), wish);
         upstream.send(handshake.opening());
         while (true) {
             Step step = handshake.answered(upstream.line(LINE_BYTES_MAX));
@@ -198,21 +195,18 @@ final class UpstreamReceiver implements AutoCloseable {
         }
     }
 
-    private Login login() {
-        return new Login(plan.username(), plan.password());
-    }
-
     /**
      * Asks a Granary node not to count this connection as a replica, as for backups. Other servers reply with an error. A standby also
-     * announces that it is distant. Returns whether the upstream will compress what it sends.
+     * announces that it is distant: it requests a compressed log, and a backlog that bridges a network outage. Returns whether the
+     * upstream will compress what it sends.
      */
     private boolean introduce(ByteConnection upstream) throws IOException {
-        Login login = login();
+        Login login = plan.login();
         if (!login.isEmpty()) {
             upstream.send(login.request());
             upstream.line(LINE_BYTES_MAX);
         }
-        boolean distant = kind.isDistant();
+        boolean distant = plan.isOfPair();
         List<String> words = new ArrayList<>(List.of("REPLCONF", "backup", "1"));
         if (distant) {
             words.addAll(List.of("distant", "1"));
@@ -230,10 +224,10 @@ final class UpstreamReceiver implements AutoCloseable {
         services.threads().startVirtual("follow-keys", () -> current.keysTotal(servers.keys()));
         ReceivedSnapshot snapshot = Objects.requireNonNull(current.snapshot());
         String announcement = ReceivedSnapshot.announcement(upstream);
-        services.log().notice("Copying the data of " + name() + " at offset " + current.log().end());
+        services.log().notice("Copying the data of " + servers.current() + " at offset " + current.log().end());
         snapshotNanos = services.clock().nanos();
         snapshot.receive(announcement, upstream, disk());
-        current.snapshotArrived();
+        current.writeJournal();
     }
 
     private void receiveLog(ReadableByteChannel upstream, Copy current) throws IOException {
@@ -330,10 +324,6 @@ final class UpstreamReceiver implements AutoCloseable {
         }
     }
 
-    private String name() {
-        return servers.current().toString();
-    }
-
     /** Whether the log of the upstream arrives at this moment. */
     boolean streams() {
         return streams;
@@ -358,10 +348,7 @@ final class UpstreamReceiver implements AutoCloseable {
         closed = true;
         servers.close();
         thread.interrupt();
-        ByteConnection open = connection;
-        if (open != null) {
-            open.close();
-        }
+        disconnect();
         try {
             thread.join();
         } catch (InterruptedException _) {

@@ -2,7 +2,6 @@ package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -262,21 +261,24 @@ public final class UpstreamServers implements AutoCloseable {
     /** The number of keys of the current primary in all databases, or -1 if it does not reply. */
     long keys() {
         try {
-            return fetchInfo(current(), "keyspace").values().stream().map(KEYS::matcher).filter(Matcher::find)
+            return fetchInfo(current(), plan, services, "keyspace").values().stream().map(KEYS::matcher).filter(Matcher::find)
                     .mapToLong(found -> Long.parseLong(found.group(1))).sum();
         } catch (IOException _) {
             return -1;
         }
     }
 
-    private Map<String, String> fetchInfo(Server server, String section) throws IOException {
+    /** Reads some sections of INFO over a new connection. */
+    public static Map<String, String> fetchInfo(Server server, FollowPlan plan, LinkServices services, String... sections)
+            throws IOException {
         try (NodeConnection connection = open(server, plan, services)) {
-            return parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", section));
+            String[] request = Stream.concat(Stream.of("INFO"), Stream.of(sections)).toArray(String[]::new);
+            return parseInfo(connection.order(REPLY_TIMEOUT_MS, request));
         }
     }
 
     public static NodeConnection open(Server server, FollowPlan plan, LinkServices services) throws IOException {
-        return services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
+        return services.nodes().openServer(server.address(), plan.tls(), plan.login());
     }
 
     /** The lines {@code name:value} of INFO. */
@@ -323,8 +325,8 @@ public final class UpstreamServers implements AutoCloseable {
 
     /** Whether a server answers as a primary that was a replica of the one with a replication ID. */
     public static boolean isPromoted(Server server, String history, FollowPlan plan, LinkServices services) {
-        try (NodeConnection connection = open(server, plan, services)) {
-            Map<String, String> facts = parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", "replication"));
+        try {
+            Map<String, String> facts = fetchInfo(server, plan, services, "replication");
             return "master".equals(facts.get("role")) && new Primary(server, facts).succeeds(history);
         } catch (IOException _) {
             return false;

@@ -87,7 +87,7 @@ final class UpstreamSlots implements AutoCloseable {
     private record Name(int database, byte[] key) {}
 
     /** The names of the keys in one database. */
-    private record Names(int database, List<byte[]> keys) {
+    record Names(int database, List<byte[]> keys) {
 
         boolean equal(Frame other) {
             HashSet<ByteBuffer> mine = new HashSet<>();
@@ -109,19 +109,7 @@ final class UpstreamSlots implements AutoCloseable {
     }
 
     /** A query for all keys of a slot. */
-    static final class SlotQuery {
-
-        private final int slot;
-        private final List<Names> names;
-
-        private SlotQuery(int slot, List<Names> names) {
-            this.slot = slot;
-            this.names = names;
-        }
-
-        int slot() {
-            return slot;
-        }
+    record SlotQuery(int slot, List<Names> names) {
 
         /** The sections of INFO that the transaction reads. */
         private List<String> sections() {
@@ -140,7 +128,7 @@ final class UpstreamSlots implements AutoCloseable {
         payload = new NativeBytes();
         hasNotes = plan.isOfPair();
         try {
-            Login login = new Login(plan.username(), plan.password());
+            Login login = plan.login();
             if (!login.isEmpty()) {
                 connection.send(login.request());
                 next();

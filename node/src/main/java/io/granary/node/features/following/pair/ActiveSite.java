@@ -36,16 +36,6 @@ public final class ActiveSite implements UpstreamKind {
     }
 
     @Override
-    public boolean isDistant() {
-        return true;
-    }
-
-    @Override
-    public boolean swapsRoles() {
-        return true;
-    }
-
-    @Override
     public List<Server> servers() {
         Site site = services.following().site();
         return site == null ? List.of() : Server.parse(String.join(" ", site.servers()));

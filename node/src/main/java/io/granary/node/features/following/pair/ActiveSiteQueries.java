@@ -7,14 +7,11 @@ import io.granary.node.features.following.link.UpstreamKind;
 import io.granary.node.features.following.link.UpstreamServers;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.features.following.link.UpstreamTopology.Members;
-import io.granary.node.network.NodeConnection;
 import java.io.IOException;
 import java.util.Map;
 
 /** Queries the nodes of the active site, and verifies that they belong to it. */
 final class ActiveSiteQueries implements UpstreamKind.Queries {
-
-    private static final int REPLY_TIMEOUT_MS = 2000;
 
     private final FollowPlan plan;
     private final LinkServices services;
@@ -34,12 +31,9 @@ final class ActiveSiteQueries implements UpstreamKind.Queries {
 
     @Override
     public Map<String, String> identify(Server server) throws IOException {
-        try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            Map<String, String> facts = UpstreamServers.parseInfo(
-                    connection.order(REPLY_TIMEOUT_MS, "INFO", "persistence", "replication", "following"));
-            requireActiveSite(facts);
-            return facts;
-        }
+        Map<String, String> facts = UpstreamServers.fetchInfo(server, plan, services, "persistence", "replication", "following");
+        requireActiveSite(facts);
+        return facts;
     }
 
     @Override

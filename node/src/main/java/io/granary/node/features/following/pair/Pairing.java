@@ -60,11 +60,11 @@ final class Pairing {
         requireNoMoveIn();
         Pair pair = pair(UUID.randomUUID().toString().replace("-", ""), false, there);
         sendToAllNodes("CLUSTER", "FOLLOW", "SITE");
-        requireNoKeys();
+        plans.requireNoKeys();
         following.pair(pair, List.of());
         try {
             awaitAllNodes(pair);
-            requireNoKeys();
+            plans.requireNoKeys();
             following.pair(pair, offer(pair, here, "NEW"));
         } catch (CommandException refusal) {
             following.leave(pair.id());
@@ -82,13 +82,6 @@ final class Pairing {
         if (plan != null && !plan.isOfPair() && !plan.hasEnded()) {
             throw Errors.err("The cluster of " + services.view().get().myself().address() + " follows " + plan.host() + ":" + plan.port()
                     + " already");
-        }
-    }
-
-    private void requireNoKeys() {
-        String problem = plans.problemOfKeys();
-        if (problem != null) {
-            throw new CommandException(problem);
         }
     }
 

@@ -13,7 +13,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,22 +25,18 @@ final class Decision {
 
     private final LinkServices services;
     private final UndoCheck check;
-    private final Supplier<@Nullable FollowPlan> inForce;
     private final Predicate<FollowPlan> end;
     private final BooleanSupplier closed;
     /** The {@linkplain LinkServices#term term} in which this node has begun as the runner. A decision holds only in this term. */
     private volatile int term;
 
     /**
-     * @param inForce the plan that this node follows now, or null
      * @param end lets all nodes accept writes; false if this has to be repeated. Throws a CommandException if the plan was stopped
      * @param closed whether this node stops
      */
-    Decision(LinkServices services, UndoCheck check, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end,
-            BooleanSupplier closed) {
+    Decision(LinkServices services, UndoCheck check, Predicate<FollowPlan> end, BooleanSupplier closed) {
         this.services = services;
         this.check = check;
-        this.inForce = inForce;
         this.end = end;
         this.closed = closed;
     }
@@ -123,7 +118,7 @@ final class Decision {
         try (RunnerStore store = services.store(plan)) {
             TakeOverDecision found = store.decision(plan);
             // checked second, because the decision is deleted when the plan has ended
-            if (!plan.equals(inForce.get())) {
+            if (!plan.equals(services.following().inForce())) {
                 throw new IOException("this node no longer follows the source");
             }
             return found;

@@ -42,9 +42,7 @@ record OldServerQueries(FollowPlan plan, LinkServices services) implements Upstr
 
     @Override
     public Map<String, String> identify(Server server) throws IOException {
-        try (NodeConnection connection = UpstreamServers.open(server, plan, services)) {
-            return UpstreamServers.parseInfo(connection.order(REPLY_TIMEOUT_MS, "INFO", "default"));
-        }
+        return UpstreamServers.fetchInfo(server, plan, services, "default");
     }
 
     @Override

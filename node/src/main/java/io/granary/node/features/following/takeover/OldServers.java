@@ -25,7 +25,7 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
     public OldServers(LinkServices services, PlanChanges plans) {
         this.services = services;
         undoCheck = new UndoCheck(services);
-        Decision decision = new Decision(services, undoCheck, services.following()::inForce, plans::end, () -> closed);
+        Decision decision = new Decision(services, undoCheck, plans::end, () -> closed);
         recovery = new TakeOverRecovery(services, decision, undoCheck, () -> closed);
         takeOver = new TakeOver(services, decision, recovery, undoCheck, () -> closed);
     }
@@ -39,16 +39,6 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
     public String adviceIfHeld() {
         return "The cluster keeps its keys. 'granary following --stop' lets it accept writes, and "
                 + "'granary following --copy-again' replaces its keys with those of the source";
-    }
-
-    @Override
-    public boolean isDistant() {
-        return false;
-    }
-
-    @Override
-    public boolean swapsRoles() {
-        return false;
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.UpstreamServers;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.features.following.link.UpstreamTopology;
-import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
@@ -56,7 +55,7 @@ final class UpstreamWrites implements AutoCloseable {
 
     UpstreamWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
         this.server = server;
-        connection = services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
+        connection = UpstreamServers.open(server, plan, services);
         try {
             facts = UpstreamServers.parseInfo(connection.order("INFO"));
         } catch (IOException e) {
