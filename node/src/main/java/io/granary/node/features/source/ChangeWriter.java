@@ -18,8 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -142,7 +140,7 @@ final class ChangeWriter {
     private void write(Function<BackgroundCommands, List<Entry>> next, Pause pause) throws InterruptedException {
         long retryMs = RETRY_MS_MIN;
         while (!Thread.currentThread().isInterrupted()) {
-            List<Entry> batch = source.paused() ? List.of() : onData(next);
+            List<Entry> batch = source.paused() ? List.of() : threads.compute(next);
             if (batch.isEmpty()) {
                 pause.await();
             } else if (write(batch)) {
@@ -151,15 +149,6 @@ final class ChangeWriter {
                 Thread.sleep(retryMs);
                 retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
             }
-        }
-    }
-
-    private <T> T onData(Function<BackgroundCommands, T> task) throws InterruptedException {
-        Future<T> result = threads.compute(task);
-        try {
-            return result.get();
-        } catch (ExecutionException failure) {
-            throw new IllegalStateException(failure.getCause());
         }
     }
 
@@ -273,11 +262,11 @@ final class ChangeWriter {
             outcomes = changes.isEmpty() ? List.of() : source.backend().write(changes);
         } catch (SourceException failure) {
             source.failed(failure, clock.unixMs());
-            source.unwritten().increment();
+            source.countRetry();
             return false;
         }
         source.worked();
-        onData(commands -> {
+        threads.compute(commands -> {
             unsuitable.forEach(entry -> settle(entry, "has no place for a value of this type", commands));
             for (int i = 0; i < outcomes.size(); i++) {
                 switch (outcomes.get(i)) {
@@ -324,7 +313,7 @@ final class ChangeWriter {
                 commands.run("DEL".getBytes(StandardCharsets.US_ASCII), entry.key());
             }
         });
-        (refusal == null ? source.written() : source.rejected()).increment();
+        source.countChange(refusal == null);
         confirmations.end(key, entry.version(), refusal);
     }
 }

@@ -94,19 +94,13 @@ final class KeySource {
         return waiting;
     }
 
-    /** Counts loads that have found a row. */
-    LongAdder loaded() {
-        return loaded;
+    /** Counts a load that the source has answered. */
+    void countLoad(boolean hasRow) {
+        (hasRow ? loaded : missed).increment();
     }
 
-    /** Counts loads that have found no row. */
-    LongAdder missed() {
-        return missed;
-    }
-
-    /** Counts loads that have failed. */
-    LongAdder failed() {
-        return failed;
+    void countFailedLoad() {
+        failed.increment();
     }
 
     /** Tells it of changes; null if it only loads keys. */
@@ -119,14 +113,9 @@ final class KeySource {
         writer = ofChanges;
     }
 
-    /** Counts changes that it has taken. */
-    LongAdder written() {
-        return written;
-    }
-
-    /** Counts changes that it has refused for good. */
-    LongAdder rejected() {
-        return rejected;
+    /** Counts a change that the source has taken, or refused for good. */
+    void countChange(boolean taken) {
+        (taken ? written : rejected).increment();
     }
 
     /** Notes that it does not take a change now, which is repeated. The log tells a reason from time to time. */
@@ -139,9 +128,9 @@ final class KeySource {
         }
     }
 
-    /** Counts attempts to write that have failed and are repeated. */
-    LongAdder unwritten() {
-        return unwritten;
+    /** Counts an attempt to write that has failed and is repeated. */
+    void countRetry() {
+        unwritten.increment();
     }
 
     /** Whether an operator has paused it: it is neither asked nor told of changes. */

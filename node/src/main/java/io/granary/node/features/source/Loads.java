@@ -100,7 +100,7 @@ final class Loads {
     }
 
     private void fail(KeyLoad load, String reason) {
-        load.source().failed().increment();
+        load.source().countFailedLoad();
         running.remove(load.name(), load);
         load.end(End.FAILED, load.source().error(reason));
     }
@@ -144,7 +144,7 @@ final class Loads {
             fail(load, "has a value that cannot be stored: " + error.text());
             return;
         }
-        (row == null ? load.source().missed() : load.source().loaded()).increment();
+        load.source().countLoad(row != null);
         load.end(!done ? End.SUPERSEDED : stored.get() ? End.STORED : End.NO_ROW, null);
     }
 

@@ -1,7 +1,6 @@
 package io.granary.node.features.source;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -90,14 +89,7 @@ final class PostponedChanges {
 
     /** Some keys whose delay is over. They stay here until they are removed or postponed again. */
     synchronized List<Postponed> due(int count, long nowMs) {
-        List<Postponed> due = new ArrayList<>();
-        for (Postponed each : byTime) {
-            if (due.size() == count || each.untilMs() > nowMs) {
-                break;
-            }
-            due.add(each);
-        }
-        return due;
+        return byTime.stream().takeWhile(each -> each.untilMs() <= nowMs).limit(count).toList();
     }
 
     /** Waits until the delay of a key may be over. If it is over but the node cannot write the key now, this waits a short time. */

@@ -2,7 +2,6 @@ package io.granary.node.features.source;
 
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.SequencedMap;
 
 /** Remembers for a short time that a source has no row for a key. If there are too many keys, the oldest are forgotten. */
@@ -20,13 +19,9 @@ final class RecentKeys {
     synchronized void add(ByteBuffer key, long nowMs) {
         untilMs.remove(key);
         untilMs.put(key, nowMs + rememberedMs);
-        while (untilMs.size() > KEYS_MAX || (!untilMs.isEmpty() && isOver(untilMs.firstEntry(), nowMs))) {
+        while (untilMs.size() > KEYS_MAX || (!untilMs.isEmpty() && untilMs.firstEntry().getValue() <= nowMs)) {
             untilMs.pollFirstEntry();
         }
-    }
-
-    private static boolean isOver(Map.Entry<ByteBuffer, Long> entry, long nowMs) {
-        return entry.getValue() <= nowMs;
     }
 
     synchronized boolean contains(ByteBuffer key, long nowMs) {

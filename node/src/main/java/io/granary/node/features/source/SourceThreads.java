@@ -3,8 +3,8 @@ package io.granary.node.features.source;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -42,8 +42,8 @@ final class SourceThreads implements AutoCloseable {
         storeAfter(0, task);
     }
 
-    /** Runs a task that reads or changes the data, and returns its result. After the end it fails. */
-    <T> Future<T> compute(Function<BackgroundCommands, T> task) {
+    /** Runs a task that reads or changes the data, and waits for its result. After the end it fails. */
+    <T> T compute(Function<BackgroundCommands, T> task) throws InterruptedException {
         CompletableFuture<T> result = new CompletableFuture<>();
         if (storing.isShutdown()) {
             result.completeExceptionally(new RejectedExecutionException("the node stops"));
@@ -56,7 +56,11 @@ final class SourceThreads implements AutoCloseable {
                 throw fault;
             }
         });
-        return result;
+        try {
+            return result.get();
+        } catch (ExecutionException failure) {
+            throw new IllegalStateException(failure.getCause());
+        }
     }
 
     void storeAfter(long delayMs, Consumer<BackgroundCommands> task) {

@@ -4,13 +4,7 @@ import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 
 /** {@code # Sources}: a line for each source of the node. It is shown by default if there is any. */
-final class SourcesSection implements InfoSection {
-
-    private final KeySources sources;
-
-    SourcesSection(KeySources sources) {
-        this.sources = sources;
-    }
+record SourcesSection(KeySources sources) implements InfoSection {
 
     @Override
     public String heading() {
