@@ -6,6 +6,8 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.WritesForPrimary;
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.network.NodeConnection;
+import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Uncaught;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
@@ -30,13 +32,13 @@ final class FunctionsForPrimary implements WritesForPrimary {
 
     private final Sharing sharing;
     private final Supplier<ClusterView> view;
-    private final SharedNodes nodes;
+    private final NodeConnector connector;
     private final NodeThreads threads;
 
-    FunctionsForPrimary(Sharing sharing, Supplier<ClusterView> view, SharedNodes nodes, NodeThreads threads) {
+    FunctionsForPrimary(Sharing sharing, Supplier<ClusterView> view, NodeConnector connector, NodeThreads threads) {
         this.sharing = sharing;
         this.view = view;
-        this.nodes = nodes;
+        this.connector = connector;
         this.threads = threads;
     }
 
@@ -57,9 +59,10 @@ final class FunctionsForPrimary implements WritesForPrimary {
         return true;
     }
 
+    /** The login is sent as it is. That tells the primary nothing new: a replica logs in to it in the same way to get its data. */
     private void ask(NodeView primary, byte[] request, BlockedClient client) {
-        try {
-            Frame answer = nodes.askPrimary(primary, request);
+        try (NodeConnection peer = connector.open(primary)) {
+            Frame answer = peer.ask(request);
             client.answer(reply -> write(answer, reply));
         } catch (IOException | RuntimeException failure) {
             Uncaught.reportIfBug(failure);

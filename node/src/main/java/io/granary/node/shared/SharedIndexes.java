@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class SharedIndexes {
 
     private static final long POLL_MS = 2;
+    /** How long a change waits for nodes that do not answer. */
+    private static final long TIMEOUT_MS = 2000;
     /** How often a change is made again. */
     private static final int TRIES = 10;
 
@@ -84,11 +86,11 @@ public final class SharedIndexes {
     }
 
     /**
-     * Stores an index, or removes it with its aliases and synonyms. Not for an event loop.
+     * Stores an index, or removes it with its aliases and synonyms. Waits for the other nodes. Not for an event loop.
      *
      * @param arguments null to remove it
      */
-    public void put(String index, @Nullable List<String> arguments) {
+    public void put(String index, @Nullable List<String> arguments) throws InterruptedException {
         if (arguments == null) {
             List<Change> aliases = new ArrayList<>();
             present.aliases().forEach((alias, of) -> {
@@ -101,21 +103,23 @@ public final class SharedIndexes {
         }
         sharing.record(SharedKind.INDEX, List.of(new Change(index, arguments == null ? List.of() : arguments)));
         apply();
+        awaitOthers();
     }
 
     /**
-     * Stores an alias, or removes it. Not for an event loop.
+     * Stores an alias, or removes it. Waits for the other nodes. Not for an event loop.
      *
      * @param index null to remove the alias
      */
-    public void putAlias(String alias, @Nullable String index) {
+    public void putAlias(String alias, @Nullable String index) throws InterruptedException {
         sharing.record(SharedKind.ALIAS, List.of(new Change(alias, index == null ? List.of() : List.of(index))));
         apply();
+        awaitOthers();
     }
 
     /** As {@link #changeSynonyms} for the arguments of FT.CREATE. They are empty if the index was removed meanwhile. */
-    public void changeIndex(String index, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.INDEX, index, timeoutMs, change);
+    public void changeIndex(String index, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.INDEX, index, change);
     }
 
     /**
@@ -123,28 +127,28 @@ public final class SharedIndexes {
      *
      * @param change has no effect on a list that it has changed already
      */
-    public void changeSynonyms(String index, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.SYNONYMS, index, timeoutMs, change);
+    public void changeSynonyms(String index, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.SYNONYMS, index, change);
     }
 
     /** As {@link #changeSynonyms} for the words of a dictionary. Without words, there is no dictionary. */
-    public void changeDictionary(String name, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.DICTIONARY, name, timeoutMs, change);
+    public void changeDictionary(String name, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.DICTIONARY, name, change);
     }
 
     /**
      * If two nodes change a list at the same time, the later change wins. The other node sees this when both have met, and repeats its own.
      */
-    private void change(SharedKind kind, String name, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
+    private void change(SharedKind kind, String name, UnaryOperator<List<String>> change) throws InterruptedException {
         for (int i = 0; i < TRIES && sharing.change(kind, name, change); i++) {
             apply();
-            awaitOthers(timeoutMs);
+            awaitOthers();
         }
     }
 
     /** Waits until the nodes that can be reached have the definitions of this one, but not for ever. */
-    public void awaitOthers(long timeoutMs) throws InterruptedException {
-        for (long left = timeoutMs; left > 0 && differs.getAsBoolean(); left -= POLL_MS) {
+    private void awaitOthers() throws InterruptedException {
+        for (long left = TIMEOUT_MS; left > 0 && differs.getAsBoolean(); left -= POLL_MS) {
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
     }

@@ -11,7 +11,6 @@ import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.shared.ClusterKeys.Key;
 import io.granary.node.system.Clock;
-import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -191,16 +190,6 @@ final class SharedNodes {
             }
         }
         wake.run();
-    }
-
-    /**
-     * Sends a request to the primary of this node and returns its reply, which may be an error. Not for an event loop. The login is sent
-     * as it is. That tells the primary nothing new: a replica logs in to it in the same way to get its data.
-     */
-    Frame askPrimary(NodeView primary, byte[] request) throws IOException {
-        try (NodeConnection peer = connector.open(primary)) {
-            return peer.ask(request);
-        }
     }
 
     /** Returns how many exchanges with the node have failed in a row. */

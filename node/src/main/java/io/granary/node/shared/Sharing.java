@@ -31,7 +31,6 @@ public final class Sharing {
     private final boolean clustered;
     private final TextSetting parts;
     private final Promise configuredPromise;
-    private final SharedFile file;
     private final SharedState state;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
@@ -44,7 +43,7 @@ public final class Sharing {
         clustered = configuration.flag("cluster-enabled").value();
         parts = configuration.text("cluster-shared");
         configuredPromise = configuration.promise();
-        file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
+        SharedFile file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
         Content content = new Content(SharedDocument.EMPTY, true);
         SharedDocument changes = SharedDocument.EMPTY;
         StartFailure unreadable = null;
@@ -87,7 +86,8 @@ public final class Sharing {
     }
 
     private static boolean isAlwaysShared(SharedEntry entry) {
-        return Arrays.stream(SharedKind.values()).anyMatch(kind -> kind.isAlwaysShared() && kind.word().equals(entry.kind()));
+        SharedKind kind = SharedKind.of(entry.kind());
+        return kind != null && kind.isAlwaysShared();
     }
 
     /** Whether the node shares anything. */
@@ -116,10 +116,6 @@ public final class Sharing {
     /** The value of {@code cluster-promise} with which the node has started. */
     Promise configuredPromise() {
         return configuredPromise;
-    }
-
-    SharedFile file() {
-        return file;
     }
 
     SharedState state() {

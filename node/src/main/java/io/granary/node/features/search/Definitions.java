@@ -11,7 +11,6 @@ import io.granary.modules.search.text.Synonyms;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shared.SharedIndexes;
-import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Keyspace;
@@ -22,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The indexes over all slots, as clients create, change and drop them. The reply comes when the other nodes know of the change. */
 final class Definitions {
-
-    /** How long the reply waits for nodes that do not answer. */
-    private static final long AGREEMENT_TIMEOUT_MS = 2000;
 
     static final CommandException EXISTS = new CommandException("Index already exists");
     static final CommandException ALIAS_EXISTS = new CommandException("Alias already exists");
@@ -95,7 +91,6 @@ final class Definitions {
             }
             requireUsable(definition);
             shared.put(definition.name(), definition.arguments());
-            shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
             if (!definition.arguments().equals(shared.present().indexes().get(definition.name()))) {
                 // another node has created it at the same time
                 throw EXISTS;
@@ -109,7 +104,7 @@ final class Definitions {
         String added = altered.fields().getLast().name();
         return (reply, _) -> {
             requireUsable(altered);
-            shared.changeIndex(definition.name(), AGREEMENT_TIMEOUT_MS, arguments -> {
+            shared.changeIndex(definition.name(), arguments -> {
                 Definition present = arguments.isEmpty() ? altered : Definition.parse(definition.name(), arguments);
                 return present.field(added) == null ? present.altered(Words.of(request, 2)).arguments() : arguments;
             });
@@ -131,15 +126,13 @@ final class Definitions {
     /** Removes an index with its aliases and synonyms. The keys stay. */
     void drop(Definition definition) throws InterruptedException {
         shared.put(definition.name(), null);
-        shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
     }
 
     LaterReplies.Work addSynonyms(Definition definition, Request request) {
         // refuses a mistake before anything else
         SynonymCommands.add(request, synonyms(definition));
         return (reply, _) -> {
-            shared.changeSynonyms(
-                    definition.name(), AGREEMENT_TIMEOUT_MS, pairs -> SynonymCommands.add(request, new Synonyms(pairs)).pairs());
+            shared.changeSynonyms(definition.name(), pairs -> SynonymCommands.add(request, new Synonyms(pairs)).pairs());
             reply.ok();
         };
     }
@@ -170,7 +163,7 @@ final class Definitions {
         }
         return (reply, _) -> {
             shared.putAlias(alias, index);
-            answer(reply);
+            reply.ok();
         };
     }
 
@@ -180,12 +173,7 @@ final class Definitions {
         }
         return (reply, _) -> {
             shared.putAlias(alias, null);
-            answer(reply);
+            reply.ok();
         };
-    }
-
-    private void answer(ReplyWriter reply) throws InterruptedException {
-        shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
-        reply.ok();
     }
 }

@@ -18,8 +18,6 @@ final class Dictionaries {
 
     static final Set<String> COMMANDS = Set.of("ft.dictadd", "ft.dictdel", "ft.dictdump");
 
-    private static final long AGREEMENT_TIMEOUT_MS = 2000;
-
     /** Each change is sent to all nodes with the whole dictionary. */
     private static final int WORDS_MAX = 1 << 16;
     private static final long BYTES_MAX = 1 << 20;
@@ -57,7 +55,7 @@ final class Dictionaries {
             if (all.size() > WORDS_MAX || all.stream().mapToLong(String::length).sum() > BYTES_MAX) {
                 throw new CommandException("ERR a dictionary of a cluster has at most " + WORDS_MAX + " words and " + BYTES_MAX + " bytes");
             }
-            shared.changeDictionary(name, AGREEMENT_TIMEOUT_MS, words -> {
+            shared.changeDictionary(name, words -> {
                 Set<String> changed = new LinkedHashSet<>(words);
                 changed.addAll(added);
                 return List.copyOf(changed);
@@ -71,7 +69,7 @@ final class Dictionaries {
         Set<String> deleted = Set.copyOf(Words.of(request, 2).all());
         return (reply, _) -> {
             long found = words(name).stream().filter(deleted::contains).count();
-            shared.changeDictionary(name, AGREEMENT_TIMEOUT_MS, words -> {
+            shared.changeDictionary(name, words -> {
                 List<String> changed = new ArrayList<>(words);
                 changed.removeIf(deleted::contains);
                 return changed;

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,10 +97,7 @@ final class ForgottenIndexes {
     }
 
     private List<Frame> ask(RowMemory memory, String... words) throws InterruptedException {
-        byte[][] request = new byte[words.length][];
-        for (int i = 0; i < words.length; i++) {
-            request[i] = words[i].getBytes(StandardCharsets.ISO_8859_1);
-        }
+        byte[][] request = Stream.of(words).map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toArray(byte[][]::new);
         return shards.ask(SlotSet.ALL, request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
     }
 }

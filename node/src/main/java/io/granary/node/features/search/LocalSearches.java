@@ -90,9 +90,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     private final RandomGenerator random;
     private final Faults faults;
     private final LinkFile links;
-    private Supplier<BackgroundCommands> writes = () -> {
-        throw new IllegalStateException("the node has not started");
-    };
+    private final Supplier<BackgroundCommands> writes;
     private volatile boolean closed;
     private volatile List<Definition> temporary = List.of();
     /** Only {@link #tick} uses this. */
@@ -100,11 +98,16 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     /** Whether the thread has upkeep to do, or does it. */
     private volatile boolean upkeepWaits;
 
-    /** @param linked whether this node is a primary, or has been in sync with its primary since it began to follow it */
+    /**
+     * @param linked whether this node is a primary, or has been in sync with its primary since it began to follow it
+     * @param writes makes what deletes keys
+     */
     LocalSearches(
             Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, Clock clock,
-            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links, Supplier<SearchSettings> settings) {
+            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links, Supplier<SearchSettings> settings,
+            Supplier<BackgroundCommands> writes) {
         this.keyspace = keyspace;
+        this.writes = writes;
         this.links = links;
         this.settings = settings;
         servedSlots = new ServedSlots(view, condition, linked);
@@ -115,11 +118,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         this.faults = faults;
         indexes = new NodeIndexes(keyspace);
         thread = faults.threads().with(ThreadPriority.PROMPT).pool("search", 1, new ArrayBlockingQueue<>(WAITING_MAX));
-    }
-
-    /** @param deleting makes what deletes keys */
-    void start(Supplier<BackgroundCommands> deleting) {
-        writes = deleting;
     }
 
     /** Sets which indexes there are. The next search knows them. */
@@ -151,10 +149,10 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         return temporary;
     }
 
-    private void inTurn(Runnable work) {
+    private boolean inTurn(BooleanSupplier work) {
         turn.lock();
         try {
-            work.run();
+            return work.getAsBoolean();
         } finally {
             turn.unlock();
         }
@@ -373,12 +371,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         try {
             boolean more = true;
             while (more && !closed && thread.getQueue().isEmpty()) {
-                turn.lock();
-                try {
-                    more = upkeepStep();
-                } finally {
-                    turn.unlock();
-                }
+                more = inTurn(this::upkeepStep);
                 if (more) {
                     LockSupport.parkNanos(UPKEEP_PAUSE_NANOS);
                 }
@@ -395,16 +388,11 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
 
         @Override
         public boolean write(NativeBytes into) {
-            turn.lock();
-            try {
-                return indexes.read(all -> {
-                    LinkWriter present = writer == null ? new LinkWriter(all, "") : writer;
-                    writer = present;
-                    return present.step(all, into);
-                });
-            } finally {
-                turn.unlock();
-            }
+            return inTurn(() -> indexes.read(all -> {
+                LinkWriter present = writer == null ? new LinkWriter(all, "") : writer;
+                writer = present;
+                return present.step(all, into);
+            }));
         }
     }
 
@@ -443,6 +431,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
             Thread.currentThread().interrupt();
         }
         // a search on another thread ends within a step
-        inTurn(() -> { });
+        inTurn(() -> true);
     }
 }

@@ -55,7 +55,6 @@ public final class SearchService implements NodeFeature {
     private final ClusterCursors cursors;
     private final ClusterSearch search;
     private final ForgottenIndexes forgotten;
-    private final Supplier<BackgroundCommands> deleting;
     private final Supplier<ConfirmedReads> reads;
 
     /**
@@ -69,10 +68,9 @@ public final class SearchService implements NodeFeature {
             Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults,
             LinkFile links, Supplier<SearchSettings> settings) {
         this.definitions = definitions;
-        this.deleting = deleting;
         this.reads = reads;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), condition.budget(), faults);
-        local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings);
+        local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings, deleting);
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
         Definitions changes = new Definitions(definitions, keyspace);
@@ -92,7 +90,6 @@ public final class SearchService implements NodeFeature {
     /** Begins to index the keys of this node. */
     @Override
     public void afterLoad() {
-        local.start(deleting);
         definitions.onChange(local::define);
     }
 

@@ -60,7 +60,9 @@ class LocalSearchesTest {
                 keyspace, () -> null, new NodeCondition(), () -> true, clock,
                 new LaterReplies(() -> ByteBufAllocator.DEFAULT, keyspace.heapShare(), MemoryBudget.unlimited(), faults),
                 new Random(1), faults, new LinkFile(new FileDisk(), Configuration.of(), "links", NodeLog.silent(), faults),
-                () -> SearchSettings.DEFAULT);
+                () -> SearchSettings.DEFAULT, () -> {
+                    throw new IllegalStateException("no test deletes keys");
+                });
     }
 
     private static SharedIndexes.Definitions indexes(String... names) {
