@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The format of arrays in an RDB: the number of elements, the last index that ARINSERT has written, and each element with its index.
  * A tag before an element tells how Redis stores it: as a string, an integer or a double.
  */
-final class ArrayFormat implements ValueFormat {
+final class ArrayFormat extends ValueFormat {
 
     private static final int STRING = 0;
     private static final int INTEGER = 1;
@@ -30,31 +30,15 @@ final class ArrayFormat implements ValueFormat {
     /** The longest string with its own tag. */
     private static final int SHORT_BYTES_MAX = 7;
 
-    @Override
-    public ValueType type() {
-        return ValueType.ARRAY;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return rdbType == RdbFormat.TYPE_ARRAY;
+    ArrayFormat() {
+        super(ValueType.ARRAY, RdbFormat.TYPE_ARRAY);
     }
 
     // -- writing
 
-    @Override
-    public int rdbType(Encoding encoding, int version) {
-        return RdbFormat.TYPE_ARRAY;
-    }
-
-    @Override
-    public int rdbType(ValueHead value, int version) {
-        return RdbFormat.TYPE_ARRAY;
-    }
-
     /** Writes an array that was read from another RDB. */
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         MemorySegment pairs = bytes.asSlice(offset, length);
         long elements = Listpack.count(pairs, 0) / 2;
@@ -70,7 +54,7 @@ final class ArrayFormat implements ValueFormat {
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         begin(value.elements(), IndexTree.note(value), out);
     }
 
@@ -83,7 +67,7 @@ final class ArrayFormat implements ValueFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {
             long index = Listpack.integer(bytes, at);
@@ -106,7 +90,7 @@ final class ArrayFormat implements ValueFormat {
     // -- reading
 
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         long count = in.length(Long.MAX_VALUE, "a number of elements");
         long cursor = in.length(1, "the mark of a cursor") == 0 ? 0 : in.length() + 1;
         return new RdbEntries(count, new Elements(in, cursor));
@@ -152,7 +136,7 @@ final class ArrayFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (Listpack.isEnd(entries.segment(), Listpack.first(0)) || !UniqueElements.areUnique(entries.segment(), 2)) {
             throw in.damage("an array is damaged: it is empty, or has an index twice");
         }

@@ -17,33 +17,17 @@ import org.jspecify.annotations.Nullable;
  * The string begins with the sizes of its containers. So a snapshot reads the tree several times, and a payload collects the containers
  * first.
  */
-final class BitmapFormat implements ValueFormat {
+final class BitmapFormat extends ValueFormat {
 
-    @Override
-    public ValueType type() {
-        return ValueType.BITMAP;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return rdbType == RdbFormat.TYPE_BITMAP;
+    BitmapFormat() {
+        super(ValueType.BITMAP, RdbFormat.TYPE_BITMAP);
     }
 
     // -- writing
 
-    @Override
-    public int rdbType(Encoding encoding, int version) {
-        return RdbFormat.TYPE_BITMAP;
-    }
-
-    @Override
-    public int rdbType(ValueHead value, int version) {
-        return RdbFormat.TYPE_BITMAP;
-    }
-
     /** Writes a bitmap that was read from another RDB. */
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         MemorySegment pairs = bytes.asSlice(offset, length);
         for (long at = Listpack.first(0); !Listpack.isEnd(pairs, at); at = Listpack.skip(pairs, at, 2)) {
@@ -56,14 +40,14 @@ final class BitmapFormat implements ValueFormat {
     }
 
     @Override
-    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+    boolean writeTree(Trees trees, RdbOutput out) throws IOException {
         out.length(IndexTree.note(trees.indexed().head()));
         PortableBitmapWriter.write(new BitmapContainers.InTree(trees.indexed()), out);
         return true;
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         begin(IndexTree.note(value), out);
     }
 
@@ -73,12 +57,12 @@ final class BitmapFormat implements ValueFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) {
         BitmapContainers.Collected.add(bytes, out.collected());
     }
 
     @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         PortableBitmapWriter.write(new BitmapContainers.Collected(out.collected()), out);
         out.collected().clear();
     }
@@ -86,13 +70,13 @@ final class BitmapFormat implements ValueFormat {
     // -- reading
 
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         return PortableBitmapReader.begin(in);
     }
 
     /** The reader has checked everything. */
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
         return Encoding.RAW;
     }
 }

@@ -59,7 +59,7 @@ final class CountMinFormat extends BlocksFormat<CountMinHeader> {
     }
 
     @Override
-    public FeatureLevel since(int rdbType) {
+    FeatureLevel since(int rdbType) {
         return ModuleData.encoding(rdbType) == SIZED ? FeatureLevel.V0_7_0 : FeatureLevel.REDIS;
     }
 }

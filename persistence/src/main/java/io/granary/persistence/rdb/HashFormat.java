@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The formats of hashes in an RDB: field by field, or as a listpack in a single string. Before Redis 7, this string was a
  * ziplist, and before Redis 2.6 a zipmap. Since Redis 7.4 and Valkey 9, there are also formats with an expiry for each field.
  */
-final class HashFormat implements ValueFormat {
+final class HashFormat extends ValueFormat {
 
     /** The first RDB version with hashes as listpacks. */
     private static final int VERSION_OF_LISTPACKS = 10;
@@ -26,24 +26,15 @@ final class HashFormat implements ValueFormat {
     /** The number of listpack elements for a field that may expire. The last one is the expiry. */
     private static final int EXPIRING_STEP = 3;
 
-    @Override
-    public ValueType type() {
-        return ValueType.HASH;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_HASH, RdbFormat.TYPE_HASH_ZIPMAP, RdbFormat.TYPE_HASH_ZIPLIST, RdbFormat.TYPE_HASH_LISTPACK,
-                    RdbFormat.TYPE_HASH_EXPIRING, RdbFormat.TYPE_HASH_LISTPACK_EXPIRING, RdbFormat.TYPE_HASH_EXPIRING_VALKEY -> true;
-            default -> false;
-        };
+    HashFormat() {
+        super(ValueType.HASH, RdbFormat.TYPE_HASH, RdbFormat.TYPE_HASH_ZIPMAP, RdbFormat.TYPE_HASH_ZIPLIST, RdbFormat.TYPE_HASH_LISTPACK,
+                RdbFormat.TYPE_HASH_EXPIRING, RdbFormat.TYPE_HASH_LISTPACK_EXPIRING, RdbFormat.TYPE_HASH_EXPIRING_VALKEY);
     }
 
     // -- writing
 
     @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         if (version == RdbWriter.VERSION_OF_VALKEY) {
             boolean expiring = encoding == Encoding.LISTPACK_EXPIRING || encoding == Encoding.HASHTABLE_EXPIRING;
             return expiring ? RdbFormat.TYPE_HASH_EXPIRING_VALKEY : RdbFormat.TYPE_HASH;
@@ -60,7 +51,7 @@ final class HashFormat implements ValueFormat {
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         switch (rdbType) {
             case RdbFormat.TYPE_HASH -> {
@@ -86,7 +77,7 @@ final class HashFormat implements ValueFormat {
     }
 
     @Override
-    public int rdbType(ValueHead value, int version) {
+    int rdbType(ValueHead value, int version) {
         if (value.expiring() == 0) {
             return RdbFormat.TYPE_HASH;
         }
@@ -94,7 +85,7 @@ final class HashFormat implements ValueFormat {
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_HASH_EXPIRING) {
             out.littleEndianLong(0);
         }
@@ -102,7 +93,7 @@ final class HashFormat implements ValueFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_HASH_EXPIRING) {
             expiring(bytes, 0, out);
         } else if (rdbType == RdbFormat.TYPE_HASH_EXPIRING_VALKEY) {
@@ -152,7 +143,7 @@ final class HashFormat implements ValueFormat {
 
     /** Reads the fields with their values and expiries. An expiry of 0 stands for none. */
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         if (rdbType == RdbFormat.TYPE_HASH) {
             return in.entries("a number of fields", into -> {
                 in.elements(into, 2);
@@ -188,7 +179,7 @@ final class HashFormat implements ValueFormat {
 
     /** The fields may come in any order. The listpack orders them by their expiry, with the fields that do not expire at the end. */
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         EntryOrder.rewrite(entries, (gathered, fields) -> {
             if (rdbType == RdbFormat.TYPE_HASH) {
                 for (long at = Listpack.first(0); !Listpack.isEnd(gathered, at); at = Listpack.skip(gathered, at, EXPIRING_STEP)) {
@@ -202,7 +193,7 @@ final class HashFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         boolean expiring = rdbType == RdbFormat.TYPE_HASH_LISTPACK_EXPIRING;
         if (expiring) {
             // skips the earliest expiry, because the first field contains it as well

@@ -8,11 +8,8 @@ import io.granary.modules.json.document.TextWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
-import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.Trees;
-import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +18,7 @@ import java.lang.foreign.MemorySegment;
  * The format of JSON documents in an RDB: values of Redis's module type {@value #MODULE}. There are four encodings. Encoding 3 is
  * one string with JSON text. All servers read it, so this class writes it. Redis writes encoding 4, CBOR, since version 8.8.
  */
-final class JsonFormat implements ModuleFormat {
+final class JsonFormat extends ByteFormat {
 
     private static final String MODULE = "ReJSON-RL";
 
@@ -40,26 +37,20 @@ final class JsonFormat implements ModuleFormat {
     private static final int ARRAY_NODE = 0x40;
     private static final int MEMBER_NODE = 0x80;
 
-    @Override
-    public ValueType type() {
-        return ValueType.JSON;
-    }
-
-    @Override
-    public String module() {
-        return MODULE;
+    JsonFormat() {
+        super(ValueType.JSON, MODULE, CBOR, "JSON document");
     }
 
     // -- writing
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         write(new Document().at(bytes, offset, length), out);
     }
 
     @Override
-    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+    boolean writeTree(Trees trees, RdbOutput out) throws IOException {
         write(new Document().at(trees.bytes()), out);
         return true;
     }
@@ -105,21 +96,7 @@ final class JsonFormat implements ModuleFormat {
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) {
-        out.collected().clear();
-    }
-
-    @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) {
-        PackedElement element = new PackedElement();
-        for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
-            element.read(bytes, at);
-            out.collected().append(element.bytes(), element.offset(), element.length());
-        }
-    }
-
-    @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         write(new Document().at(out.collected()), out);
         out.collected().clear();
     }
@@ -127,10 +104,10 @@ final class JsonFormat implements ModuleFormat {
     // -- reading
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    void readFields(int encoding, RdbInput in, NativeBytes into) throws IOException {
         DocumentBuilder document = new DocumentBuilder(into);
         try (NativeBytes string = new NativeBytes()) {
-            switch (ModuleData.encoding(rdbType)) {
+            switch (encoding) {
                 case TEXT -> text(in, string, document);
                 case CBOR -> {
                     ModuleData.string(in, string);
@@ -144,15 +121,9 @@ final class JsonFormat implements ModuleFormat {
                     }
                 }
                 case NODES -> node(in, string, document);
-                default -> throw ModuleData.encoding(rdbType) > CBOR
-                        ? ModuleData.newer("JSON document", ModuleData.encoding(rdbType), CBOR, in)
-                        : in.refusal("no JSON document has the encoding " + ModuleData.encoding(rdbType));
+                default -> throw in.refusal("no JSON document has the encoding " + encoding);
             }
         }
-        if (in.length() != ModuleData.END) {
-            throw in.refusal("there is more after a JSON document");
-        }
-        return Encoding.RAW;
     }
 
     private static void text(RdbInput in, NativeBytes string, DocumentBuilder document) throws IOException {

@@ -5,13 +5,12 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /** The formats of lists in an RDB: element by element, or as the nodes of a quicklist. Before Redis 7, these nodes were ziplists. */
-final class ListFormat implements ValueFormat {
+final class ListFormat extends ValueFormat {
 
     /** The first RDB version whose list nodes are listpacks. */
     private static final int VERSION_OF_LISTPACKS = 10;
@@ -20,28 +19,19 @@ final class ListFormat implements ValueFormat {
     private static final int PLAIN_NODE = 1;
     private static final int PACKED_NODE = 2;
 
-    @Override
-    public ValueType type() {
-        return ValueType.LIST;
+    ListFormat() {
+        super(ValueType.LIST, RdbFormat.TYPE_LIST, RdbFormat.TYPE_LIST_ZIPLIST, RdbFormat.TYPE_LIST_QUICKLIST,
+                RdbFormat.TYPE_LIST_QUICKLIST_2);
     }
 
     @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_LIST, RdbFormat.TYPE_LIST_ZIPLIST, RdbFormat.TYPE_LIST_QUICKLIST,
-                    RdbFormat.TYPE_LIST_QUICKLIST_2 -> true;
-            default -> false;
-        };
-    }
-
-    @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         return encoding == Encoding.LISTPACK && version >= VERSION_OF_LISTPACKS
                 ? RdbFormat.TYPE_LIST_QUICKLIST_2 : RdbFormat.TYPE_LIST;
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         if (rdbType == RdbFormat.TYPE_LIST) {
             out.length(Listpack.count(bytes, offset));
@@ -54,12 +44,7 @@ final class ListFormat implements ValueFormat {
     }
 
     @Override
-    public int rdbType(ValueHead value, int version) {
-        return RdbFormat.TYPE_LIST;
-    }
-
-    @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         return switch (rdbType) {
             case RdbFormat.TYPE_LIST -> in.entries("a number of elements", into -> in.elements(into, 1));
             case RdbFormat.TYPE_LIST_ZIPLIST -> null;
@@ -68,7 +53,7 @@ final class ListFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (Listpack.isEnd(entries.segment(), Listpack.first(0))) {
             throw in.damage("a list is empty");
         }
@@ -76,7 +61,7 @@ final class ListFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         ListpackBuilder elements = new ListpackBuilder(into);
         readNode(rdbType, in, elements);
         elements.end();

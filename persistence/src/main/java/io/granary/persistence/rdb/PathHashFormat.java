@@ -16,30 +16,19 @@ import org.jspecify.annotations.Nullable;
  * Redis, and so in those of Granary, this number is another type. So Granary writes path hashes as values of a module: the number of
  * entries, and each entry as a string.
  */
-final class PathHashFormat implements ModuleFormat {
+final class PathHashFormat extends ValueFormat {
 
     private static final String MODULE = "path-hash";
     private static final int ENCODING = 1;
 
-    @Override
-    public ValueType type() {
-        return ValueType.PATH_HASH;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return rdbType == RdbFormat.TYPE_PATH_HASH;
-    }
-
-    @Override
-    public String module() {
-        return MODULE;
+    PathHashFormat() {
+        super(ValueType.PATH_HASH, MODULE, RdbFormat.TYPE_PATH_HASH);
     }
 
     // -- writing
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         MemorySegment entries = bytes.asSlice(offset, length);
         begin(Listpack.count(entries, 0), out);
@@ -48,7 +37,7 @@ final class PathHashFormat implements ModuleFormat {
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         begin(value.elements(), out);
     }
 
@@ -58,7 +47,7 @@ final class PathHashFormat implements ModuleFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         PackedElement entry = new PackedElement();
         for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
             out.length(ModuleData.STRING);
@@ -67,14 +56,14 @@ final class PathHashFormat implements ModuleFormat {
     }
 
     @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         out.length(ModuleData.END);
     }
 
     // -- reading
 
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         return rdbType == RdbFormat.TYPE_PATH_HASH ? paths(in) : entries(in);
     }
 
@@ -117,7 +106,7 @@ final class PathHashFormat implements ModuleFormat {
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (Listpack.isEnd(entries.segment(), Listpack.first(0))) {
             throw in.refusal("a path hash is empty");
         }

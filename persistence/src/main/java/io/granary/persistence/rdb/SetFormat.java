@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The formats of sets in an RDB: member by member, or as an intset or a listpack in a single string. Since Redis 8.12, there are also
  * formats with an expiry for each member.
  */
-final class SetFormat implements ValueFormat {
+final class SetFormat extends ValueFormat {
 
     /** The first RDB version with sets as listpacks. */
     private static final int VERSION_OF_LISTPACKS = 11;
@@ -23,22 +23,13 @@ final class SetFormat implements ValueFormat {
     /** The number of listpack elements for a member that may expire. The last one is the expiry, or 0 for none. */
     private static final int EXPIRING_STEP = 2;
 
-    @Override
-    public ValueType type() {
-        return ValueType.SET;
+    SetFormat() {
+        super(ValueType.SET, RdbFormat.TYPE_SET, RdbFormat.TYPE_SET_INTSET, RdbFormat.TYPE_SET_LISTPACK, RdbFormat.TYPE_SET_EXPIRING,
+                RdbFormat.TYPE_SET_LISTPACK_EXPIRING);
     }
 
     @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_SET, RdbFormat.TYPE_SET_INTSET, RdbFormat.TYPE_SET_LISTPACK, RdbFormat.TYPE_SET_EXPIRING,
-                    RdbFormat.TYPE_SET_LISTPACK_EXPIRING -> true;
-            default -> false;
-        };
-    }
-
-    @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         return switch (encoding) {
             case INTSET -> RdbFormat.TYPE_SET_INTSET;
             case LISTPACK_EXPIRING -> RdbFormat.TYPE_SET_LISTPACK_EXPIRING;
@@ -50,7 +41,7 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         int step = encoding.hasExpiries() ? EXPIRING_STEP : 1;
         switch (rdbType) {
@@ -72,12 +63,12 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public int rdbType(ValueHead value, int version) {
+    int rdbType(ValueHead value, int version) {
         return value.expiring() > 0 ? RdbFormat.TYPE_SET_EXPIRING : RdbFormat.TYPE_SET;
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET_EXPIRING) {
             out.littleEndianLong(0);
         }
@@ -85,7 +76,7 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET_EXPIRING) {
             expiring(bytes, 0, out);
         } else {
@@ -111,7 +102,7 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET) {
             return in.entries("a number of members", into -> in.elements(into, 1));
         }
@@ -131,12 +122,12 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding partForm(int rdbType) {
+    Encoding partForm(int rdbType) {
         return rdbType == RdbFormat.TYPE_SET_EXPIRING ? Encoding.LISTPACK_EXPIRING : Encoding.LISTPACK;
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET_EXPIRING) {
             EntryOrder.rewrite(entries, (gathered, members) -> ExpiryOrder.sort(gathered, EXPIRING_STEP, members));
             return expiring(in, entries);
@@ -158,7 +149,7 @@ final class SetFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET_INTSET) {
             in.string(into);
             if (!IntegerSet.isValid(into.segment(), 0, into.length())) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * score: {@code 1.5 1767225600000}. Redis reads the number at the beginning of such a text and ignores the rest. So it loads the
  * set without the expiries.
  */
-final class SortedSetFormat implements ValueFormat {
+final class SortedSetFormat extends ValueFormat {
 
     /** The first RDB version with sorted sets as listpacks. */
     private static final int VERSION_OF_LISTPACKS = 10;
@@ -41,24 +41,15 @@ final class SortedSetFormat implements ValueFormat {
     /** Stands between the text of a score and the expiry of the member. */
     private static final char EXPIRY_FOLLOWS = ' ';
 
-    @Override
-    public ValueType type() {
-        return ValueType.SORTED_SET;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_SORTED_SET_TEXT, RdbFormat.TYPE_SORTED_SET, RdbFormat.TYPE_SORTED_SET_ZIPLIST,
-                    RdbFormat.TYPE_SORTED_SET_LISTPACK -> true;
-            default -> false;
-        };
+    SortedSetFormat() {
+        super(ValueType.SORTED_SET, RdbFormat.TYPE_SORTED_SET, RdbFormat.TYPE_SORTED_SET_TEXT, RdbFormat.TYPE_SORTED_SET_ZIPLIST,
+                RdbFormat.TYPE_SORTED_SET_LISTPACK);
     }
 
     // -- writing
 
     @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         if (encoding.expires()) {
             return RdbFormat.TYPE_SORTED_SET_TEXT;
         }
@@ -67,7 +58,7 @@ final class SortedSetFormat implements ValueFormat {
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         if (rdbType == RdbFormat.TYPE_SORTED_SET_LISTPACK) {
             out.string(bytes, offset, length);
@@ -103,19 +94,19 @@ final class SortedSetFormat implements ValueFormat {
     }
 
     @Override
-    public int rdbType(ValueHead value, int version) {
+    int rdbType(ValueHead value, int version) {
         return value.expiring() > 0 ? RdbFormat.TYPE_SORTED_SET_TEXT : RdbFormat.TYPE_SORTED_SET;
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         members(rdbType, bytes, 0, out);
     }
 
     // -- reading
 
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         if (rdbType != RdbFormat.TYPE_SORTED_SET && rdbType != RdbFormat.TYPE_SORTED_SET_TEXT) {
             return null;
         }
@@ -132,13 +123,13 @@ final class SortedSetFormat implements ValueFormat {
 
     /** Sorts the members, which may be in any order in the RDB. */
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         EntryOrder.rewrite(entries, SortedSetFormat::writeInOrder);
         return checked(true, in, entries);
     }
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         if (rdbType == RdbFormat.TYPE_SORTED_SET_LISTPACK) {
             in.listpack(into);
         } else {

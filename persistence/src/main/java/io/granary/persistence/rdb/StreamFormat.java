@@ -17,7 +17,7 @@ import java.lang.foreign.MemorySegment;
  * consumers. The {@link StreamSection}s have the same order. Type 19 lacks the time when a consumer was active; type 15, which
  * is only read, lacks more.
  */
-final class StreamFormat implements ValueFormat {
+final class StreamFormat extends ValueFormat {
 
     private static final int ID_BYTES = 2 * Long.BYTES;
     private static final String DAMAGED_NODE = "a listpack is damaged";
@@ -28,24 +28,15 @@ final class StreamFormat implements ValueFormat {
     /** The first RDB version with type 21, which contains the times when consumers were active. */
     private static final int VERSION_OF_ACTIVE_TIMES = 11;
 
-    @Override
-    public ValueType type() {
-        return ValueType.STREAM;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_STREAM, RdbFormat.TYPE_STREAM_2, RdbFormat.TYPE_STREAM_3, RdbFormat.TYPE_STREAM_4,
-                    RdbFormat.TYPE_STREAM_5 -> true;
-            default -> false;
-        };
+    StreamFormat() {
+        super(ValueType.STREAM, RdbFormat.TYPE_STREAM_3, RdbFormat.TYPE_STREAM, RdbFormat.TYPE_STREAM_2, RdbFormat.TYPE_STREAM_4,
+                RdbFormat.TYPE_STREAM_5);
     }
 
     // -- write
 
     @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         if (encoding == Encoding.STREAM_IDEMPOTENT) {
             return RdbFormat.TYPE_STREAM_4;
         }
@@ -54,7 +45,7 @@ final class StreamFormat implements ValueFormat {
 
     /** Writes a stream that was read from another RDB. */
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         MemorySegment sections = bytes.asSlice(offset, length);
         long nodes = 0;
@@ -71,18 +62,18 @@ final class StreamFormat implements ValueFormat {
     }
 
     @Override
-    public int rdbType(ValueHead value, int version) {
+    int rdbType(ValueHead value, int version) {
         return rdbType(IdTree.isIdempotent(value) ? Encoding.STREAM_IDEMPOTENT : Encoding.STREAM, version);
     }
 
     /** Writes the number of nodes. An empty stream has none. */
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         out.length(value.elements() == 0 ? 0 : value.leaves());
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         Elements elements = new Elements(bytes);
         while (elements.hasNext()) {
             write(rdbType, StreamSection.of(elements.integer()), elements, out);
@@ -91,7 +82,7 @@ final class StreamFormat implements ValueFormat {
 
     /** Writes the counts behind the producers. Granary does not save its own counts. */
     @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_STREAM_4 && out.writesProducerCounts()) {
             out.length(0);
             out.length(0);
@@ -186,7 +177,7 @@ final class StreamFormat implements ValueFormat {
     // -- read
 
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         try (NativeBytes string = new NativeBytes()) {
             return new Reading(rdbType, in, new ListpackBuilder(into), string).run();
         }
@@ -208,13 +199,13 @@ final class StreamFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding partForm(int rdbType) {
+    Encoding partForm(int rdbType) {
         return Encoding.STREAM;
     }
 
     /** The last part of a stream is enough to tell its encoding. */
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
         MemorySegment sections = entries.segment();
         long at = Listpack.first(0);
         while (!Listpack.isEnd(sections, at)) {

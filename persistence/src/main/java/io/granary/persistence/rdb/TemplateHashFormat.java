@@ -13,27 +13,18 @@ import org.jspecify.annotations.Nullable;
  * The formats of hashes that have the names of their fields in common ({@link HashTemplates}), as HIMPORT of Redis 8.10 makes them.
  * This class reads them as ordinary hashes, and never writes them.
  */
-final class TemplateHashFormat implements ValueFormat {
+final class TemplateHashFormat extends ValueFormat {
 
     private final HashFormat hashes = new HashFormat();
 
-    @Override
-    public ValueType type() {
-        return ValueType.HASH;
-    }
-
-    @Override
-    public boolean reads(int rdbType) {
-        return switch (rdbType) {
-            case RdbFormat.TYPE_HASH_OWN_TEMPLATE, RdbFormat.TYPE_HASH_TEMPLATE, RdbFormat.TYPE_HASH_VALUES_OWN_TEMPLATE,
-                    RdbFormat.TYPE_HASH_VALUES_TEMPLATE -> true;
-            default -> false;
-        };
+    TemplateHashFormat() {
+        super(ValueType.HASH, RdbFormat.TYPE_HASH_OWN_TEMPLATE, RdbFormat.TYPE_HASH_TEMPLATE, RdbFormat.TYPE_HASH_VALUES_OWN_TEMPLATE,
+                RdbFormat.TYPE_HASH_VALUES_TEMPLATE);
     }
 
     /** Reads the values of a large hash one by one. */
     @Override
-    public @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         if (rdbType != RdbFormat.TYPE_HASH_VALUES_OWN_TEMPLATE && rdbType != RdbFormat.TYPE_HASH_VALUES_TEMPLATE) {
             return null;
         }
@@ -49,13 +40,13 @@ final class TemplateHashFormat implements ValueFormat {
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         return hashes.whole(RdbFormat.TYPE_HASH, in, entries);
     }
 
     /** Reads the values of a small hash. They are a listpack, which begins with the number of the template. */
     @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         NativeBytes own = rdbType == RdbFormat.TYPE_HASH_OWN_TEMPLATE ? in.templates().readOnly(in) : null;
         try (NativeBytes packed = new NativeBytes()) {
             in.listpack(packed);
@@ -83,12 +74,12 @@ final class TemplateHashFormat implements ValueFormat {
     // -- never written
 
     @Override
-    public int rdbType(Encoding encoding, int version) {
+    int rdbType(Encoding encoding, int version) {
         return hashes.rdbType(encoding, version);
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         hashes.write(rdbType, encoding, bytes, offset, length, out);
     }

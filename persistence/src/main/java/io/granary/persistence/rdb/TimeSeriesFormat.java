@@ -15,11 +15,8 @@ import io.granary.modules.timeseries.storage.SeriesOptions;
 import io.granary.modules.timeseries.storage.Words;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
-import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.Trees;
-import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +35,7 @@ import java.util.List;
  * uncompressed chunk  first timestamp | samples | bytes | pairs of a timestamp and a value
  * </pre>
  */
-final class TimeSeriesFormat implements ModuleFormat {
+final class TimeSeriesFormat extends ByteFormat {
 
     static final int ENCODING = 9;
     static final int UNCOMPRESSED = 1;
@@ -49,58 +46,30 @@ final class TimeSeriesFormat implements ModuleFormat {
     /** Stands for a value that a slot migration has not completed. The log brings the whole value later. */
     private static final SeriesOptions OF_INCOMPLETE = new SeriesOptions(0, 4096, false, DuplicatePolicy.BLOCK, 0, 0);
 
-    @Override
-    public ValueType type() {
-        return ValueType.TIME_SERIES;
+    TimeSeriesFormat() {
+        super(ValueType.TIME_SERIES, ValueType.TIME_SERIES.text(), ENCODING, "time series");
     }
 
     @Override
-    public String module() {
-        return type().text();
-    }
-
-    @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
-        int encoding = ModuleData.encoding(rdbType);
-        if (encoding > ENCODING) {
-            throw ModuleData.newer("time series", encoding, ENCODING, in);
-        }
+    void readFields(int encoding, RdbInput in, NativeBytes into) throws IOException {
         try (NativeBytes string = new NativeBytes()) {
             new TimeSeriesReader(encoding, in, string).read(into);
         }
-        if (in.length() != ModuleData.END) {
-            throw in.refusal("there is more after a time series");
-        }
-        return Encoding.RAW;
     }
 
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out) throws IOException {
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out) throws IOException {
         write(new Series(new Words(bytes, offset, length)), out);
     }
 
     @Override
-    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+    boolean writeTree(Trees trees, RdbOutput out) throws IOException {
         write(new Series(new Words(trees.bytes())), out);
         return true;
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) {
-        out.collected().clear();
-    }
-
-    @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) {
-        PackedElement element = new PackedElement();
-        for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
-            element.read(bytes, at);
-            out.collected().append(element.bytes(), element.offset(), element.length());
-        }
-    }
-
-    @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         write(new Series(new Words(out.collected().segment(), 0, out.collected().length())), out);
         out.collected().clear();
     }

@@ -35,7 +35,7 @@ final class TopKFormat extends SketchFormat {
     }
 
     @Override
-    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+    boolean writeTree(Trees trees, RdbOutput out) throws IOException {
         begin(out);
         write(trees.bytes()::read, trees.bytes().size(), out);
         out.length(ModuleData.END);

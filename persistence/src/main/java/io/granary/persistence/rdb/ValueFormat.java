@@ -9,22 +9,52 @@ import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /** The format of one value type in RDBs and in DUMP payloads. {@link ValueFormats} lists all types. */
-interface ValueFormat {
+abstract class ValueFormat {
 
-    ValueType type();
-
-    /** Whether this class reads values with this type number. */
-    boolean reads(int rdbType);
+    private final ValueType type;
+    private final int usualRdbType;
+    private final BitSet rdbTypes = new BitSet();
+    private final String module;
 
     /**
-     * Whether this class reads the values of a module's type. Then the type numbers of the other methods are from {@link
-     * ModuleData}.
+     * @param usualRdbType the type number for writing, unless a subclass chooses one for each value
+     * @param otherRdbTypes the other type numbers that this class reads
      */
-    default boolean readsModule(String name) {
-        return false;
+    ValueFormat(ValueType type, int usualRdbType, int... otherRdbTypes) {
+        this(type, "", usualRdbType, otherRdbTypes);
+    }
+
+    /** A format that writes values as those of the module's type with this name. */
+    ValueFormat(ValueType type, String module, int... otherRdbTypes) {
+        this(type, module, RdbFormat.TYPE_MODULE, otherRdbTypes);
+    }
+
+    private ValueFormat(ValueType type, String module, int usualRdbType, int[] otherRdbTypes) {
+        this.type = type;
+        this.module = module;
+        this.usualRdbType = usualRdbType;
+        rdbTypes.set(usualRdbType);
+        for (int other : otherRdbTypes) {
+            rdbTypes.set(other);
+        }
+    }
+
+    final ValueType type() {
+        return type;
+    }
+
+    /** Whether this class reads values with this type number. */
+    final boolean reads(int rdbType) {
+        return rdbTypes.get(rdbType);
+    }
+
+    /** The name of the module's type; empty for a type of Redis itself. A module's type numbers for reading are from {@link ModuleData}. */
+    final String module() {
+        return module;
     }
 
     /**
@@ -34,22 +64,23 @@ interface ValueFormat {
      * @param version the version of the RDB, or the latest version that the receiver supports; if it has no format for this
      *     value, the result is the type number from the first version that has one
      */
-    int rdbType(Encoding encoding, int version);
+    int rdbType(Encoding encoding, int version) {
+        return usualRdbType;
+    }
 
     /** As the other method. A listpack that not all servers could read is written element by element. */
-    default int rdbType(Encoding encoding, int version, MemorySegment bytes, long offset, long length) {
+    int rdbType(Encoding encoding, int version, MemorySegment bytes, long offset, long length) {
         boolean listpack = encoding != Encoding.INTSET && encoding.isCompact();
         return rdbType(listpack && ListpackDialect.differFor(bytes, offset, length) ? encoding.hashtable() : encoding, version);
     }
 
     /** The feature level that a reader of this type number needs, beyond that of the value's type. */
-    default FeatureLevel since(int rdbType) {
+    FeatureLevel since(int rdbType) {
         return FeatureLevel.REDIS;
     }
 
     /** Writes a value after its type and its key. */
-    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
-            throws IOException;
+    abstract void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out) throws IOException;
 
     /**
      * Begins to read a value that the RDB contains entry by entry. Returns null if the value is a single string, which {@link
@@ -57,12 +88,12 @@ interface ValueFormat {
      *
      * @throws IOException if the value has no entries
      */
-    default @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    @Nullable RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         return null;
     }
 
     /** The format of the parts of a value with this type, as {@link #whole} returns it for small values. */
-    default Encoding partForm(int rdbType) {
+    Encoding partForm(int rdbType) {
         return Encoding.LISTPACK;
     }
 
@@ -72,7 +103,7 @@ interface ValueFormat {
      * @param entries the entries in the order of the RDB; receives the result
      * @return the encoding of the result
      */
-    default Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         throw new IllegalStateException("a " + type().text() + " has no entries");
     }
 
@@ -82,7 +113,7 @@ interface ValueFormat {
      * @param into an empty buffer that receives the value in the format of a record
      * @return the encoding of the value
      */
-    default Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         throw new IllegalStateException("a " + type().text() + " is read entry by entry");
     }
 
@@ -94,8 +125,11 @@ interface ValueFormat {
      * @param value the facts about the value, either now or at the start of a snapshot
      * @param version as in the other method
      */
-    default int rdbType(ValueHead value, int version) {
-        throw new IllegalStateException("a " + type().text() + " has no parts");
+    int rdbType(ValueHead value, int version) {
+        if (type == ValueType.STRING) {
+            throw new IllegalStateException("a " + type.text() + " has no parts");
+        }
+        return usualRdbType;
     }
 
     /**
@@ -104,20 +138,20 @@ interface ValueFormat {
      *
      * @param trees the tree of the value's type has opened the value
      */
-    default boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+    boolean writeTree(Trees trees, RdbOutput out) throws IOException {
         return false;
     }
 
     /** Writes the data before the first part. By default, this is the number of elements. */
-    default void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
+    void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         out.length(value.elements());
     }
 
     /** Writes a part, which is a listpack that begins at offset 0. By default, each element is written as a string. */
-    default void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         out.elements(bytes, 0);
     }
 
     /** Writes the data behind the last part. By default, there are none. */
-    default void end(int rdbType, RdbOutput out) throws IOException {}
+    void end(int rdbType, RdbOutput out) throws IOException {}
 }

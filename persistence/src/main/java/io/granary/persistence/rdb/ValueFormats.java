@@ -54,7 +54,7 @@ final class ValueFormats {
 
     /** As the other method, for the type of a module with this ID. */
     static boolean readModule(long id, RdbInput in, RdbValue into) throws IOException {
-        return read(format -> format.readsModule(ModuleData.typeName(id)), ModuleData.rdbType(id), in, into);
+        return read(format -> format.module().equals(ModuleData.typeName(id)), ModuleData.rdbType(id), in, into);
     }
 
     private static boolean read(Predicate<ValueFormat> reader, int rdbType, RdbInput in, RdbValue into) throws IOException {

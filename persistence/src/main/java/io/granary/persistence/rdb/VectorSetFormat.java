@@ -23,7 +23,7 @@ import java.lang.foreign.MemorySegment;
  *
  * <p>This class writes the number of an element as its ID.
  */
-final class VectorSetFormat implements ModuleFormat {
+final class VectorSetFormat extends ValueFormat {
 
     static final String MODULE = "vectorset";
 
@@ -42,25 +42,19 @@ final class VectorSetFormat implements ModuleFormat {
     private static final int IDS = 16;
     private static final int HEADER = 24;
 
-    @Override
-    public ValueType type() {
-        return ValueType.VECTOR_SET;
-    }
-
-    @Override
-    public String module() {
-        return MODULE;
+    VectorSetFormat() {
+        super(ValueType.VECTOR_SET, MODULE);
     }
 
     // -- reading
 
     @Override
-    public RdbEntries entries(int rdbType, RdbInput in) throws IOException {
+    RdbEntries entries(int rdbType, RdbInput in) throws IOException {
         return VectorSetReader.begin(ModuleData.encoding(rdbType), in);
     }
 
     @Override
-    public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
+    Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
         return Encoding.RAW;
     }
 
@@ -68,7 +62,7 @@ final class VectorSetFormat implements ModuleFormat {
 
     /** Writes a vector set that was read from another RDB, or an empty one that a slot migration has just begun. */
     @Override
-    public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
+    void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         PackedElement record = new PackedElement();
         long ids = 0;
@@ -87,7 +81,7 @@ final class VectorSetFormat implements ModuleFormat {
     }
 
     @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) {
+    void begin(int rdbType, ValueHead value, RdbOutput out) {
         begin(value.elements(), 0, out);
     }
 
@@ -101,7 +95,7 @@ final class VectorSetFormat implements ModuleFormat {
     }
 
     @Override
-    public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
+    void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         records(bytes, 0, out);
     }
 
@@ -120,7 +114,7 @@ final class VectorSetFormat implements ModuleFormat {
     }
 
     @Override
-    public void end(int rdbType, RdbOutput out) throws IOException {
+    void end(int rdbType, RdbOutput out) throws IOException {
         if (out.collected().length() == HEADER) {
             header(OF_EMPTY, out);
         }
