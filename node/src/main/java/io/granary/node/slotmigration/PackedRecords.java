@@ -1,10 +1,12 @@
 package io.granary.node.slotmigration;
 
+import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * The records of a slot as the source of a move packs them, one behind the other, for {@code CLUSTER SYNCSLOTS RECORDS slot
@@ -49,10 +51,6 @@ final class PackedRecords {
     private static final int EXPIRING = 14;
 
     private static final int LARGE_EXPIRING = 15;
-
-    static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private PackedRecords() {}
 

@@ -1,9 +1,9 @@
 package io.granary.node.slotmigration;
 
-import static io.granary.node.slotmigration.PackedRecords.BYTE;
 import static io.granary.node.slotmigration.PackedRecords.HEAD_BYTES;
-import static io.granary.node.slotmigration.PackedRecords.INT;
-import static io.granary.node.slotmigration.PackedRecords.LONG;
+import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;

@@ -123,8 +123,8 @@ final class RecordRequests {
             // the length has fewer digits than there was room for
             MemorySegment.copy(blocks.segment(), first, blocks.segment(), place, bytes);
         }
-        blocks.segment().set(PackedRecords.BYTE, (long) place + bytes, (byte) '\r');
-        blocks.segment().set(PackedRecords.BYTE, (long) place + bytes + 1, (byte) '\n');
+        blocks.segment().set(Layouts.BYTE, (long) place + bytes, (byte) '\r');
+        blocks.segment().set(Layouts.BYTE, (long) place + bytes + 1, (byte) '\n');
         blocks.filled(place + bytes + LINE_END_BYTES);
         close();
     }

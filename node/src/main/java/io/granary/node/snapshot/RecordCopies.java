@@ -1,5 +1,8 @@
 package io.granary.node.snapshot;
 
+import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
@@ -15,8 +18,6 @@ import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.netty.buffer.ByteBuf;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -53,8 +54,6 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     private static final int STRING_BYTES_MAX = 1 << 20;
     private static final int HEAD_BYTES = 32;
     private static final int CLOCK_BITS = 24;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final SnapshotServices services;
     private final Spool spool;

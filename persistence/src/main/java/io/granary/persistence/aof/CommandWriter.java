@@ -122,8 +122,7 @@ public final class CommandWriter implements SnapshotWriter {
             MemorySegment value, long valueOffset, long valueLength, long expiryMs) throws IOException {
         key(keyBytes, keyOffset, keyLength);
         if (type == ValueType.STRING) {
-            requests.request(3).argument("SET").argument(key.segment(), 0, key.length())
-                    .argument(value, valueOffset, valueLength);
+            begin("SET", 1).argument(value, valueOffset, valueLength);
         } else if (encoding == Encoding.INTSET) {
             integers(value, valueOffset);
         } else if (hasElements(type)) {
@@ -150,7 +149,7 @@ public final class CommandWriter implements SnapshotWriter {
     /** Writes what else belongs to the key. */
     private void expires(long expiryMs) {
         if (expiryMs >= 0) {
-            requests.request(3).argument("PEXPIREAT").argument(key.segment(), 0, key.length()).argument(expiryMs);
+            begin("PEXPIREAT", 1).argument(expiryMs);
         }
         if (blessed) {
             requests.request(4).argument("BLESS").argument("SET").argument(key.segment(), 0, key.length()).argument("NO-EVICT");
@@ -160,8 +159,7 @@ public final class CommandWriter implements SnapshotWriter {
 
     /** Writes a RESTORE command that creates the key from a payload of DUMP. */
     private void restore(MemorySegment payload) {
-        requests.request(4).argument("RESTORE").argument(key.segment(), 0, key.length()).argument(0)
-                .argument(payload, 0, payload.byteSize());
+        begin("RESTORE", 2).argument(0).argument(payload, 0, payload.byteSize());
     }
 
     // ---- collections
@@ -194,8 +192,9 @@ public final class CommandWriter implements SnapshotWriter {
         }
     }
 
-    private void begin(String command, long arguments) {
-        requests.request(2 + arguments).argument(command).argument(key.segment(), 0, key.length());
+    /** Begins a command on the present key. {@code arguments} counts those after the key. */
+    private RequestBuffer begin(String command, long arguments) {
+        return requests.request(2 + arguments).argument(command).argument(key.segment(), 0, key.length());
     }
 
     /** @param expiring whether the expiry of each element follows it in the listpack. In a sorted set, it is a part of the score. */
@@ -247,8 +246,7 @@ public final class CommandWriter implements SnapshotWriter {
             long expiry = scored ? Listpack.next(bytes, at) : Listpack.skip(bytes, at, step(type));
             long expiryMs = scored ? PackedScore.expiryMs(bytes, expiry) : Listpack.integer(bytes, expiry);
             if (expiryMs > 0) {
-                requests.request(6).argument(command).argument(key.segment(), 0, key.length())
-                        .argument(expiryMs).argument(type == ValueType.HASH ? "FIELDS" : "MEMBERS").argument(1)
+                begin(command, 4).argument(expiryMs).argument(type == ValueType.HASH ? "FIELDS" : "MEMBERS").argument(1)
                         .argument(element.read(bytes, at));
             }
             at = Listpack.next(bytes, expiry);
@@ -263,16 +261,13 @@ public final class CommandWriter implements SnapshotWriter {
         key(keyBytes, keyOffset, keyLength);
         largeExpiryMs = expiryMs;
         stringPosition = 0;
-        begin("SET", 1);
-        requests.argument("");
-        begin("SETRANGE", 2);
-        requests.argument(length - 1).argument(new byte[1]);
+        begin("SET", 1).argument("");
+        begin("SETRANGE", 2).argument(length - 1).argument(new byte[1]);
     }
 
     @Override
     public void piece(MemorySegment bytes, long offset, long length) throws IOException {
-        begin("SETRANGE", 2);
-        requests.argument(stringPosition).argument(bytes, offset, length);
+        begin("SETRANGE", 2).argument(stringPosition).argument(bytes, offset, length);
         stringPosition += length;
         next();
     }

@@ -2,7 +2,6 @@ package io.granary.persistence.aof;
 
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -11,11 +10,9 @@ import java.nio.charset.StandardCharsets;
 /** A sequence of requests in native memory, in the format of the append-only file. For one thread. */
 final class RequestBuffer implements AutoCloseable {
 
-    private static final int HEAD_BYTES_MAX = 24;
+    private static final byte[] LINE_END = {'\r', '\n'};
 
     private final NativeBytes bytes = new NativeBytes();
-    private final Arena arena = Arena.ofConfined();
-    private final MemorySegment head = arena.allocate(HEAD_BYTES_MAX);
 
     /** Begins a request with this number of arguments. */
     RequestBuffer request(long arguments) {
@@ -23,19 +20,19 @@ final class RequestBuffer implements AutoCloseable {
     }
 
     private RequestBuffer head(char kind, long number) {
-        byte[] text = (kind + Long.toString(number) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-        MemorySegment.copy(text, 0, head, ValueLayout.JAVA_BYTE, 0, text.length);
-        bytes.append(head, 0, text.length);
+        return append((kind + Long.toString(number) + "\r\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private RequestBuffer append(byte[] text) {
+        long at = bytes.length();
+        MemorySegment.copy(text, 0, bytes.resize(at + text.length), ValueLayout.JAVA_BYTE, at, text.length);
         return this;
     }
 
     RequestBuffer argument(MemorySegment source, long offset, long length) {
         head('$', length);
         bytes.append(source, offset, length);
-        head.set(ValueLayout.JAVA_BYTE, 0, (byte) '\r');
-        head.set(ValueLayout.JAVA_BYTE, 1, (byte) '\n');
-        bytes.append(head, 0, 2);
-        return this;
+        return append(LINE_END);
     }
 
     RequestBuffer argument(PackedElement element) {
@@ -43,9 +40,7 @@ final class RequestBuffer implements AutoCloseable {
     }
 
     RequestBuffer argument(byte[] text) {
-        try (Arena copy = Arena.ofConfined()) {
-            return argument(copy.allocateFrom(ValueLayout.JAVA_BYTE, text), 0, text.length);
-        }
+        return head('$', text.length).append(text).append(LINE_END);
     }
 
     RequestBuffer argument(String text) {
@@ -72,6 +67,5 @@ final class RequestBuffer implements AutoCloseable {
     @Override
     public void close() {
         bytes.close();
-        arena.close();
     }
 }

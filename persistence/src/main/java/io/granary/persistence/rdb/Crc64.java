@@ -1,8 +1,9 @@
 package io.granary.persistence.rdb;
 
+import static io.granary.slots.memory.Layouts.LONG;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * The checksum of RDB files and DUMP payloads: CRC-64 with the polynomial of Jones, reflected, begun with 0 and not inverted at
@@ -15,7 +16,6 @@ public final class Crc64 {
 
     private static final long POLYNOMIAL_REFLECTED = 0x95AC9329AC4BC9B5L;
     private static final int SLICES = 8;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final int ENTRIES = 256;
     /** All tables in one array, whose length the compiler knows. So a look-up needs no check of its index. */
     private static final long[] TABLES = tables();

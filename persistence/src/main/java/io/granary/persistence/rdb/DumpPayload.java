@@ -1,5 +1,8 @@
 package io.granary.persistence.rdb;
 
+import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.slots.memory.Layouts.SHORT;
+
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackDialect;
@@ -10,7 +13,6 @@ import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +32,6 @@ public final class DumpPayload {
     /** The RDB version of Redis 7.0, the oldest server that may receive a payload of this node. */
     private static final int VERSION_READ_BY_ALL = 10;
     static final int FOOTER_BYTES = Short.BYTES + RdbFormat.CHECKSUM_BYTES;
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /**
      * The server that gets a payload.

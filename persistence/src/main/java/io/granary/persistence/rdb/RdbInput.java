@@ -1,5 +1,9 @@
 package io.granary.persistence.rdb;
 
+import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.persistence.codec.CodecException;
 import io.granary.resp.Segments;
 import io.granary.slots.packed.IntegerText;
@@ -10,9 +14,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +32,6 @@ final class RdbInput implements AutoCloseable {
     private static final int AHEAD_BYTES = 1024;
     /** The most bytes of a length with a byte before it. */
     private static final int MARKED_LENGTH_BYTES_MAX = 10;
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment word = arena.allocate(Long.BYTES);

@@ -1,5 +1,8 @@
 package io.granary.persistence.rdb;
 
+import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
@@ -9,7 +12,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
@@ -24,8 +26,6 @@ final class RdbOutput implements AutoCloseable {
     private static final int CHUNK_BYTES = 1 << 20;
     /** A snapshot compresses a {@link LongString} only if the result is no longer. That is enough for 512 MB with few bits set. */
     private static final long PACKED_BYTES_MAX = 8 << 20;
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer;

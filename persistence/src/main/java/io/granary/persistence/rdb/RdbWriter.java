@@ -175,10 +175,7 @@ public final class RdbWriter implements SnapshotWriter {
     }
 
     private void text(String text) throws IOException {
-        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        try (Arena arena = Arena.ofConfined()) {
-            out.string(arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes), 0, bytes.length);
-        }
+        string(text.getBytes(StandardCharsets.ISO_8859_1), out);
     }
 
     /** Selects the database of the following keys. {@link #database} was already called for it. */
