@@ -1,17 +1,15 @@
 package io.granary.node.standalone;
 
 import io.granary.node.pubsub.ForwardingBarrier;
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
 
 /**
  * This node's end of the owner's {@link ForwardingBarrier}. It echoes each probe after the requests that clients have sent to this node so
  * far. An owner of release 0.6.0 answers {@link #INTRODUCTION} with an error, and sends no probes.
  */
-final class BarrierEcho extends ChannelInboundHandlerAdapter {
+final class BarrierEcho extends ClosingHandler {
 
     /** Takes the place of the line that describes a client. See {@link Reception}. */
     static final String INTRODUCTION = "BARRIER";
@@ -40,12 +38,5 @@ final class BarrierEcho extends ChannelInboundHandlerAdapter {
     private void echoAfter(int polls, ChannelHandlerContext context) {
         Runnable echo = () -> context.writeAndFlush(context.alloc().buffer(1).writeByte(ForwardingBarrier.PROBE));
         context.executor().schedule(polls > 0 ? () -> echoAfter(polls - 1, context) : () -> turns.afterCurrent(echo), 0, TimeUnit.SECONDS);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 }

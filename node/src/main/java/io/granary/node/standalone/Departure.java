@@ -1,10 +1,8 @@
 package io.granary.node.standalone;
 
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  *   | length state\n requests that did not run ->|  continues with them at the node that serves the server now
  * </pre>
  */
-final class Departure extends ChannelInboundHandlerAdapter {
+final class Departure extends ClosingHandler {
 
     /** After this time, the other node is regarded as gone. */
     private static final int PATIENCE_SECONDS = 10;
@@ -90,13 +88,6 @@ final class Departure extends ChannelInboundHandlerAdapter {
         byte[] end = new byte[mark.length];
         requests.getBytes(requests.writerIndex() - mark.length, end);
         return Arrays.equals(end, mark);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.granary.node.client.ClientProfile;
 import io.granary.node.client.LingeringClose;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.network.NodeConnection;
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -14,7 +13,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * Both connections belong to one event loop, so this class needs no lock.
  */
-final class Join extends ChannelInboundHandlerAdapter {
+final class Join extends ClosingHandler {
 
     /** How often a client that waits looks for an owner, in milliseconds. A change of the owner is reported at once. */
     private static final int LOOK_MS = 50;
@@ -164,13 +162,6 @@ final class Join extends ChannelInboundHandlerAdapter {
         if (upstream != null) {
             upstream.end();
         }
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 
     /** Ends the connection after the replies to all requests that have run. */

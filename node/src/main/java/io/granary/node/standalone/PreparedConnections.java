@@ -3,17 +3,16 @@ package io.granary.node.standalone;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -125,7 +124,7 @@ final class PreparedConnections {
     }
 
     /** One of the connections. It is ready when the owner has answered the request with OK. */
-    private final class Waiting extends ChannelInboundHandlerAdapter {
+    private final class Waiting extends ClosingHandler {
 
         private static final int LINE_BYTES_MAX = 1024;
 
@@ -139,10 +138,7 @@ final class PreparedConnections {
         }
 
         Channel channel() {
-            if (channel == null) {
-                throw new IllegalStateException("not connected");
-            }
-            return channel;
+            return Objects.requireNonNull(channel, "not connected");
         }
 
         @Override
@@ -191,13 +187,6 @@ final class PreparedConnections {
                 barrier = null;
             }
             incomplete = true;
-        }
-
-        @Override
-        @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            Uncaught.reportIfBug(cause);
-            context.close();
         }
     }
 }

@@ -1,11 +1,9 @@
 package io.granary.node.standalone;
 
 import io.granary.node.client.LoopBuffers;
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  *
  * The answer is OK or an error. After an error, the requests are dropped.
  */
-final class Reception extends ChannelInboundHandlerAdapter {
+final class Reception extends ClosingHandler {
 
     private static final int LINE_BYTES_MAX = 32 * 1024;
 
@@ -87,12 +85,5 @@ final class Reception extends ChannelInboundHandlerAdapter {
             context.close();
         }
         context.fireUserEventTriggered(event);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 }

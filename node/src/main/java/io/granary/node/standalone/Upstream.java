@@ -1,18 +1,17 @@
 package io.granary.node.standalone;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.DuplexChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The connection of a {@link Join} to the owner of the standalone server. On the event loop of the join. */
-final class Upstream extends ChannelInboundHandlerAdapter {
+final class Upstream extends ClosingHandler {
 
     private static final int LINE_BYTES_MAX = 32 * 1024;
 
@@ -67,10 +66,7 @@ final class Upstream extends ChannelInboundHandlerAdapter {
     }
 
     Channel channel() {
-        if (channel == null) {
-            throw new IllegalStateException("not connected");
-        }
-        return channel;
+        return Objects.requireNonNull(channel, "not connected");
     }
 
     /** Whether the owner serves the client. */
@@ -189,13 +185,6 @@ final class Upstream extends ChannelInboundHandlerAdapter {
             join.reply(rest);
         }
         join.lost(this);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 
     /** Tells the owner that the client sends no more. The owner answers what it has got, and closes the connection. */

@@ -1,0 +1,16 @@
+package io.granary.node.standalone;
+
+import io.granary.node.system.Uncaught;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+
+/** A handler that closes its connection after a failure. */
+abstract class ClosingHandler extends ChannelInboundHandlerAdapter {
+
+    @Override
+    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
+    public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
+        context.close();
+    }
+}
