@@ -25,26 +25,21 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
     private final NodeCondition condition;
     private final ReplyGate gate;
     private final Supplier<String> ids;
-    private final Events events;
+    private final Runnable onSynced;
+    private final Runnable onIncomplete;
     /** The length of the files before the {@link #increments}, in bytes. */
     private volatile long earlierBytes;
     /** The last one or two incremental files. After a rewrite has begun, the writer still completes the former one. */
     private volatile List<IncrementFile> increments = List.of();
 
-    /** Gets the events of the append-only file. From any thread. */
-    interface Events {
-
-        /** More of the log is on disk. */
-        void synced();
-
-        /** A new base file is needed, because the history was replaced or the disk has lost something. */
-        void incomplete();
-    }
-
-    /** @param ids random names for histories, 40 hexadecimal digits each */
+    /**
+     * @param ids random names for histories, 40 hexadecimal digits each
+     * @param onSynced called from any thread when more of the log is on disk
+     * @param onIncomplete called from any thread when a new base file is needed: the history was replaced, or the disk has lost something
+     */
     ActiveAof(
             AofFolder folder, AofState state, ReplicationLog history, AofSettings settings, NodeCondition condition,
-            ReplyGate gate, Supplier<String> ids, Clock clock, NodeLog log, Events events, NodeThreads threads) {
+            ReplyGate gate, Supplier<String> ids, Clock clock, NodeLog log, Runnable onSynced, Runnable onIncomplete, NodeThreads threads) {
         this.folder = folder;
         this.state = state;
         this.settings = settings;
@@ -52,7 +47,8 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
         this.condition = condition;
         this.gate = gate;
         this.ids = ids;
-        this.events = events;
+        this.onSynced = onSynced;
+        this.onIncomplete = onIncomplete;
         writer = new LogWriter(history, settings, state::end, gate::waits, clock, log, this, threads);
         state.writtenBy(writer);
         history.recorded(true);
@@ -121,7 +117,7 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
         increments = List.of(copy.file());
         earlierBytes = bytes;
         writer.covered(copy);
-        events.synced();
+        onSynced.run();
         return true;
     }
 
@@ -176,7 +172,7 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
     @Override
     public void progressed() {
         state.progressed();
-        events.synced();
+        onSynced.run();
     }
 
     @Override
@@ -189,7 +185,7 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
         if (!replaced) {
             state.filesBroken();
         }
-        events.incomplete();
+        onIncomplete.run();
     }
 
     /** Stops the writer, even if some changes were not written yet. */

@@ -8,6 +8,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,14 +84,6 @@ final class AofRewrite implements BaseFile.Outcome {
         return folder.file(made.manifest().newBase());
     }
 
-    private Plan plan() throws IOException {
-        Plan made = plan;
-        if (made == null) {
-            throw new IOException("the rewrite has not begun");
-        }
-        return made;
-    }
-
     /**
      * Called at the moment that the base file shows, with all slots locked. From here on, changes are written to the new
      * incremental file. If the data were replaced since {@link #begin}, the file stays empty: the manifest names it behind the old data.
@@ -110,7 +103,7 @@ final class AofRewrite implements BaseFile.Outcome {
         if (begun == null || begun.over()) {
             throw new IOException("the data were replaced meanwhile, or the new incremental file is broken");
         }
-        Plan made = plan();
+        Plan made = Objects.requireNonNull(plan);
         aof.folder().replace(made.manifest());
         if (aof.completed(begun, bytes)) {
             progress.succeeded(bytes + made.file().bytes());

@@ -74,18 +74,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private Runnable onDisabled = () -> { };
     private Runnable onSynced = () -> { };
 
-    private final ActiveAof.Events events = new ActiveAof.Events() {
-        @Override
-        public void synced() {
-            onSynced.run();
-        }
-
-        @Override
-        public void incomplete() {
-            soon(AppendOnlyFile.this::look);
-        }
-    };
-
     /**
      * @param gate called when the file is enabled
      * @param ids random replication IDs, 40 hexadecimal digits each
@@ -210,7 +198,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     private ActiveAof open(AofFolder folder) {
         ActiveAof aof = new ActiveAof(
-                folder, state, history, settings, condition, gate.get(), ids, clock, log, events, threads);
+                folder, state, history, settings, condition, gate.get(), ids, clock, log, () -> onSynced.run(), () -> soon(this::look),
+                threads);
         active = aof;
         budget.protect(aof);
         opened = true;

@@ -24,10 +24,6 @@ final class Machines {
     }
 
     Location location(NodeView node) {
-        return Location.of(node.zone(), machine(node), node.ip());
-    }
-
-    private String machine(NodeView node) {
-        return byNodeId.getOrDefault(node.id().hex(), "");
+        return Location.of(node.zone(), byNodeId.getOrDefault(node.id().hex(), ""), node.ip());
     }
 }

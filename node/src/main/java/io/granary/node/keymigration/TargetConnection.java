@@ -34,6 +34,7 @@ final class TargetConnection implements AutoCloseable {
     private final SocketChannel channel;
     private final Selector selector;
     private final SelectionKey key;
+    private final Wire wire = new Wire();
     private final ByteBuffer in = ByteBuffer.allocateDirect(IN_BYTES).limit(0);
     private final ByteBuffer out = ByteBuffer.allocateDirect(OUT_BYTES);
     private final MemorySegment outBytes = MemorySegment.ofBuffer(out);
@@ -41,7 +42,6 @@ final class TargetConnection implements AutoCloseable {
     private @Nullable TlsStream encryption;
     private int database = NO_DATABASE;
     private @Nullable String nodeId;
-    private long usedNanos;
 
     private TargetConnection(SocketChannel channel, Selector selector) throws IOException {
         this.channel = channel;
@@ -59,7 +59,7 @@ final class TargetConnection implements AutoCloseable {
             connection = new TargetConnection(SocketChannel.open(), Selector.open());
             connection.connect(new InetSocketAddress(host, port), source, timeoutMs);
             if (tls.forCluster()) {
-                connection.encryption = tls.dial(connection.new Wire(), timeoutMs);
+                connection.encryption = tls.dial(connection.wire, timeoutMs);
             }
             return connection;
         } catch (IOException | IllegalArgumentException e) {
@@ -121,7 +121,7 @@ final class TargetConnection implements AutoCloseable {
         out.flip();
         try {
             if (encryption == null) {
-                send(out, timeoutMs);
+                wire.write(out, timeoutMs);
             } else {
                 encryption.write(out, timeoutMs);
             }
@@ -132,36 +132,28 @@ final class TargetConnection implements AutoCloseable {
         }
     }
 
-    private void send(ByteBuffer bytes, long timeoutMs) throws IOException {
-        while (bytes.hasRemaining()) {
-            if (channel.write(bytes) == 0 && !await(SelectionKey.OP_WRITE, timeoutMs)) {
-                throw new SocketTimeoutException();
-            }
-        }
-    }
-
-    private int receive(ByteBuffer bytes, long timeoutMs) throws IOException {
-        int read = channel.read(bytes);
-        while (read == 0) {
-            if (!await(SelectionKey.OP_READ, timeoutMs)) {
-                throw new SocketTimeoutException();
-            }
-            read = channel.read(bytes);
-        }
-        return read;
-    }
-
     /** What lies below the encryption. */
     private final class Wire implements TlsStream.Wire {
 
         @Override
-        public int read(ByteBuffer into, long timeoutMs) throws IOException {
-            return receive(into, timeoutMs);
+        public int read(ByteBuffer bytes, long timeoutMs) throws IOException {
+            int read = channel.read(bytes);
+            while (read == 0) {
+                if (!await(SelectionKey.OP_READ, timeoutMs)) {
+                    throw new SocketTimeoutException();
+                }
+                read = channel.read(bytes);
+            }
+            return read;
         }
 
         @Override
-        public void write(ByteBuffer from, long timeoutMs) throws IOException {
-            send(from, timeoutMs);
+        public void write(ByteBuffer bytes, long timeoutMs) throws IOException {
+            while (bytes.hasRemaining()) {
+                if (channel.write(bytes) == 0 && !await(SelectionKey.OP_WRITE, timeoutMs)) {
+                    throw new SocketTimeoutException();
+                }
+            }
         }
     }
 
@@ -190,7 +182,7 @@ final class TargetConnection implements AutoCloseable {
     private void fill(long timeoutMs) throws IOException {
         in.clear();
         try {
-            int read = encryption == null ? receive(in, timeoutMs) : encryption.read(in, timeoutMs);
+            int read = encryption == null ? wire.read(in, timeoutMs) : encryption.read(in, timeoutMs);
             if (read < 0) {
                 throw new IOException("closed by the target");
             }
@@ -216,15 +208,6 @@ final class TargetConnection implements AutoCloseable {
 
     void database(int selected) {
         database = selected;
-    }
-
-    /** When it was used last, in monotonic nanoseconds. */
-    long usedNanos() {
-        return usedNanos;
-    }
-
-    void used(long nanos) {
-        usedNanos = nanos;
     }
 
     @Override

@@ -20,7 +20,7 @@ final class TargetConnections implements AutoCloseable {
     private final List<Kept> kept = new ArrayList<>();
     private boolean closed;
 
-    private record Kept(String host, int port, TargetConnection connection) {}
+    private record Kept(String host, int port, TargetConnection connection, long sinceNanos) {}
 
     TargetConnections(Clock clock) {
         this.clock = clock;
@@ -38,7 +38,6 @@ final class TargetConnections implements AutoCloseable {
 
     /** Puts a connection into the cache. All of its answers must have been read. */
     synchronized void keep(String host, int port, TargetConnection connection) {
-        connection.used(clock.nanos());
         if (closed) {
             connection.close();
             return;
@@ -46,14 +45,14 @@ final class TargetConnections implements AutoCloseable {
         if (kept.size() == KEPT_MAX) {
             kept.removeFirst().connection().close();
         }
-        kept.add(new Kept(host, port, connection));
+        kept.add(new Kept(host, port, connection, clock.nanos()));
     }
 
     /** Closes connections that were idle for too long. Called now and then. */
     synchronized void closeIdle() {
         long now = clock.nanos();
         kept.removeIf(each -> {
-            boolean idle = now - each.connection().usedNanos() > KEPT_NANOS;
+            boolean idle = now - each.sinceNanos() > KEPT_NANOS;
             if (idle) {
                 each.connection().close();
             }

@@ -5,7 +5,6 @@ import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.packed.IntegerText;
 import java.util.function.LongPredicate;
 
 /**
@@ -29,7 +28,7 @@ final class ExpectedKeys {
      */
     void take(Request told, SlotSet slots, Keyspace keyspace, LongPredicate fits) throws StreamException {
         int slot = SlotRanges.among(slots, told, SLOT);
-        long count = count(told);
+        long count = told.count() == COUNT + 1 ? SlotRanges.number(told, COUNT) : -1;
         if (slot < 0 || count < 0) {
             throw StreamException.unreadable("the number of keys of a slot that does not belong here");
         }
@@ -42,10 +41,5 @@ final class ExpectedKeys {
         } finally {
             lock.unlock();
         }
-    }
-
-    private static long count(Request told) {
-        return told.count() == COUNT + 1 && IntegerText.is(told.bytes(), told.offset(COUNT), told.length(COUNT))
-                ? IntegerText.parse(told.bytes(), told.offset(COUNT), told.length(COUNT)) : -1;
     }
 }

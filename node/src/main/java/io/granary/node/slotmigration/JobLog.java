@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The running slot migrations and the latest completed ones, newest first. */
 final class JobLog {
@@ -40,19 +41,14 @@ final class JobLog {
 
     /** The first of these slots that a running job moves in this direction, or -1. */
     synchronized int taken(MigrationJob.Operation operation, SlotSet slots) {
-        int first = -1;
-        for (MigrationJob job : jobs) {
-            for (int slot = slots.next(0); !job.state().isFinal() && job.operation() == operation && slot >= 0;
-                    slot = slots.next(slot + 1)) {
-                if (job.slots().contains(slot) && (first < 0 || slot < first)) {
-                    first = slot;
-                }
-            }
-        }
-        return first;
+        return runningJobs(operation).map(MigrationJob::slots).reduce(SlotSet.EMPTY, SlotSet::plus).and(slots).next(0);
     }
 
     synchronized int running(MigrationJob.Operation operation) {
-        return (int) jobs.stream().filter(job -> job.operation() == operation && !job.state().isFinal()).count();
+        return (int) runningJobs(operation).count();
+    }
+
+    private Stream<MigrationJob> runningJobs(MigrationJob.Operation operation) {
+        return jobs.stream().filter(job -> job.operation() == operation && !job.state().isFinal());
     }
 }

@@ -6,7 +6,6 @@ import java.util.Locale;
 enum JobState {
     /** The source waits for its turn, or connects. */
     CONNECTING,
-    SENDING_AUTH_COMMAND,
     /** The target prepares, and removes any keys that it has in the slots. */
     READING_ESTABLISH_RESPONSE,
     /** The source waits for the end of another snapshot. */

@@ -153,7 +153,6 @@ final class MigrationCommand {
     private static String state(JobState state) {
         return switch (state) {
             case CONNECTING -> "connecting";
-            case SENDING_AUTH_COMMAND -> "auth-reply";
             case READING_ESTABLISH_RESPONSE -> "wait-rdbchannel";
             case WAITING_TO_SNAPSHOT -> "wait-bgsave-start";
             case SNAPSHOTTING -> "send-bulk-and-stream";

@@ -25,7 +25,6 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
@@ -114,9 +113,7 @@ final class RecordImporter implements AutoCloseable {
      * the request is the {@linkplain io.granary.slots.keyspace.DatabaseNumbers index} in the keyspace, less 1.
      */
     private int database(Request told, int slot) {
-        boolean named = told.count() == DATABASE + 2
-                && IntegerText.is(told.bytes(), told.offset(DATABASE), told.length(DATABASE));
-        long number = named ? IntegerText.parse(told.bytes(), told.offset(DATABASE), told.length(DATABASE)) : -1;
+        long number = told.count() == DATABASE + 2 ? SlotRanges.number(told, DATABASE) : -1;
         if (number < 0 || number >= keyspace.databases() - StandaloneDatabases.FIRST) {
             return -1;
         }

@@ -35,11 +35,13 @@ final class SlotRanges {
 
     /** The slot in this argument if it belongs to the set, else -1. */
     static int among(SlotSet slots, Request request, int argument) {
-        if (argument >= request.count()
-                || !IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))) {
-            return -1;
-        }
-        long slot = IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument));
+        long slot = argument < request.count() ? number(request, argument) : -1;
         return slot >= 0 && slot < Slot.COUNT && slots.contains((int) slot) ? (int) slot : -1;
+    }
+
+    /** The integer in this argument; -1 if it is none. */
+    static long number(Request request, int argument) {
+        return IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))
+                ? IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument)) : -1;
     }
 }

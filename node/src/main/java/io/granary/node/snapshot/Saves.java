@@ -262,12 +262,6 @@ public final class Saves {
     }
 
     private RdbFile file(RdbForm form, Consumer<Throwable> ended, Runnable released) {
-        Consumer<Throwable> outcome = failure -> {
-            if (failure == null) {
-                snapshots.codecs().rdbFileHas(form.codec());
-            }
-            ended.accept(failure);
-        };
         return new RdbFile(disk, budget, target(), own, steady.value(), log, failure -> {
             // a cancelled save does not change the last result
             if (!(failure instanceof InterruptedException)) {
@@ -276,8 +270,9 @@ public final class Saves {
             }
             if (failure == null) {
                 cutsSaved = cuts.get();
+                snapshots.codecs().rdbFileHas(form.codec());
             }
-            outcome.accept(failure);
+            ended.accept(failure);
         }, released);
     }
 

@@ -48,19 +48,10 @@ class ActiveAofTest {
         log.activate(ID);
         state = new AofState(log, settings, condition, () -> gate);
         log.onDropped(state::dataReplaced);
+        // the test checks the replies instead of the events, and creates the next base file itself
         aof = new ActiveAof(
                 new AofFolders(disk.disk(), settings).current(), state, log, settings, condition, gate, () -> ID, Clock.SYSTEM,
-                NodeLog.silent(), new ActiveAof.Events() {
-                    @Override
-                    public void synced() {
-                        // the test checks the replies instead
-                    }
-
-                    @Override
-                    public void incomplete() {
-                        // the test creates the next base file itself
-                    }
-                }, TestFaults.threads());
+                NodeLog.silent(), () -> { }, () -> { }, TestFaults.threads());
     }
 
     @AfterEach
