@@ -204,12 +204,12 @@ public final class Gossip {
 
     /** Counts a client's message that was sent to this many nodes. */
     public void countSent(MessageType type, int nodes) {
-        messages.ofClients().countSent(type, nodes);
+        messages.countSent(type, nodes);
     }
 
     /** Counts a message of another node's client that was not given as an input. */
     public void countReceived(MessageType type) {
-        messages.ofClients().countReceived(type);
+        messages.countReceived(type);
     }
 
     /**

@@ -117,7 +117,7 @@ final class MessageHandler {
     }
 
     void received(Link link, BusMessage message) {
-        messages.count(message);
+        messages.countReceived(message.type());
         Node sender = member(message.header());
         if (sender != null && state.voters.list().isNamed()
                 && (!message.header().has(BusHeader.COUNTS_NAMED_VOTERS) || voters.isOfAnotherCluster(sender, message))) {

@@ -11,12 +11,10 @@ public final class ClientMessages {
 
     private final ClusterState state;
     private final MessageHeaders headers;
-    private final BusSender sender;
 
-    ClientMessages(ClusterState state, MessageHeaders headers, BusSender sender) {
+    ClientMessages(ClusterState state, MessageHeaders headers) {
         this.state = state;
         this.headers = headers;
-        this.sender = sender;
     }
 
     /** Returns the links for a published message: to all nodes, or for a shard channel to the nodes of this shard. */
@@ -43,15 +41,5 @@ public final class ClientMessages {
             }
         }
         return receivers;
-    }
-
-    /** Counts a message that came from another node. */
-    public void countReceived(MessageType type) {
-        sender.countReceived(type);
-    }
-
-    /** Counts a message that was sent to this many nodes. */
-    public void countSent(MessageType type, int nodes) {
-        sender.countSent(type, nodes);
     }
 }

@@ -40,7 +40,7 @@ public final class Messages {
         this.extensions = new PingExtensions(state, blacklist);
         this.knownOwners = new KnownOwners(state);
         this.sender = new BusSender(state);
-        this.ofClients = new ClientMessages(state, headers, sender);
+        this.ofClients = new ClientMessages(state, headers);
     }
 
     public ClientMessages ofClients() {
@@ -55,8 +55,13 @@ public final class Messages {
         return sender.counts();
     }
 
-    public void count(BusMessage received) {
-        sender.countReceived(received.type());
+    public void countReceived(MessageType type) {
+        sender.countReceived(type);
+    }
+
+    /** Counts a client's message that the driver has sent to this many nodes. */
+    public void countSent(MessageType type, int nodes) {
+        sender.countSent(type, nodes);
     }
 
     // -- pings
@@ -112,10 +117,7 @@ public final class Messages {
     public void sendConfirmation(Link link, BusMessage.Heartbeat ping) {
         state.out.saveAll();
         BusHeader header = headers.nextAfterSave(0);
-        BusHeader.Stamp stamp = header.requireStamp();
-        BusHeader.Stamp confirmed = new BusHeader.Stamp(
-                stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.campaigning(), stamp.behind(), true,
-                stamp.historyEpoch());
+        BusHeader.Stamp confirmed = headers.stamp(ping.header().requireStamp().sequence(), 0).asConfirmation();
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
                 MessageType.PONG, header.with(confirmed), gossip.contested(link.node),
                 withDecisions(link.node, true, knownOwners.ofReply(ping, true))));
