@@ -104,16 +104,6 @@ public record BusHeader(
             }
         }
 
-        /** The stamp of a message that is no reply. */
-        public Stamp(long boot, long sequence) {
-            this(boot, sequence, 0, 0, false, false, false);
-        }
-
-        /** The stamp of a node that does not know the epoch of its history. */
-        public Stamp(long boot, long sequence, long replyTo, int pledgeMs, boolean campaigning, boolean behind, boolean confirmation) {
-            this(boot, sequence, replyTo, pledgeMs, campaigning, behind, confirmation, ReplicationStatus.NO_EPOCH);
-        }
-
         public Stamp asConfirmation() {
             return new Stamp(boot, sequence, replyTo, pledgeMs, campaigning, behind, true, historyEpoch);
         }
@@ -125,19 +115,15 @@ public record BusHeader(
     }
 
     public BusHeader with(Stamp newStamp) {
-        return with(configEpoch, newStamp);
+        return with(slots, configEpoch, newStamp);
     }
 
     public BusHeader with(long newConfigEpoch) {
-        return with(newConfigEpoch, stamp);
+        return with(slots, newConfigEpoch, stamp);
     }
 
     public BusHeader with(SlotSet newSlots) {
         return with(newSlots, configEpoch, stamp);
-    }
-
-    private BusHeader with(long newConfigEpoch, @Nullable Stamp newStamp) {
-        return with(slots, newConfigEpoch, newStamp);
     }
 
     private BusHeader with(SlotSet newSlots, long newConfigEpoch, @Nullable Stamp newStamp) {

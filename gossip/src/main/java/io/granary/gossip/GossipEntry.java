@@ -23,12 +23,6 @@ public record GossipEntry(
         int flags,
         long contestedEpoch) {
 
-    /** An entry that tells of no election. */
-    public GossipEntry(
-            NodeId id, long pingSentS, long pongReceivedS, String ip, int port, int secondPort, int busPort, int flags) {
-        this(id, pingSentS, pongReceivedS, ip, port, secondPort, busPort, flags, 0);
-    }
-
     public boolean is(NodeFlag flag) {
         return (flags & flag.bit()) != 0;
     }

@@ -35,83 +35,8 @@ public record GossipSettings(
     /** Elections may last for this time even if the node timeout is short, as in Redis. */
     private static final long ELECTION_LEAST_MS = 2000;
 
-    /** The settings of a node whose clients use the same ports as other nodes, in a cluster without the promise. */
-    public GossipSettings(
-            long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster, boolean tlsReplication,
-            String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
-        this(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp, hostname, humanName, zone,
-                replicas, ClientAddress.NONE, false, false);
-    }
-
-    /** Redis's defaults for a node on a port. */
-    public static GossipSettings onPort(int port) {
-        return new GossipSettings(15000, true, port, 0, port + 10000, false, false, "", "", "", "", ReplicaSettings.DEFAULT);
-    }
-
     /** How long an election lasts at most. After this time, a candidate without a majority has given up. */
     public long electionMs() {
         return Math.max(2 * nodeTimeoutMs, ELECTION_LEAST_MS);
-    }
-
-    public GossipSettings withNodeTimeoutMs(long timeoutMs) {
-        return new GossipSettings(
-                timeoutMs,
-                requireFullCoverage,
-                port,
-                tlsPort,
-                busPort,
-                tlsCluster,
-                tlsReplication,
-                announceIp,
-                hostname,
-                humanName,
-                zone,
-                replicas,
-                clientAddress,
-                promised,
-                witness);
-    }
-
-    public GossipSettings withZone(String newZone) {
-        return new GossipSettings(
-                nodeTimeoutMs,
-                requireFullCoverage,
-                port,
-                tlsPort,
-                busPort,
-                tlsCluster,
-                tlsReplication,
-                announceIp,
-                hostname,
-                humanName,
-                newZone,
-                replicas,
-                clientAddress,
-                promised,
-                witness);
-    }
-
-    public GossipSettings withReplicas(ReplicaSettings newReplicas) {
-        return new GossipSettings(
-                nodeTimeoutMs,
-                requireFullCoverage,
-                port,
-                tlsPort,
-                busPort,
-                tlsCluster,
-                tlsReplication,
-                announceIp,
-                hostname,
-                humanName,
-                zone,
-                newReplicas,
-                clientAddress,
-                promised,
-                witness);
-    }
-
-    public GossipSettings asWitness() {
-        return new GossipSettings(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp,
-                hostname, humanName, zone, replicas, clientAddress, promised, true);
     }
 }

@@ -25,21 +25,4 @@ public record ReplicaSettings(
     public ReplicaSettings {
         validityChosen |= validityFactor != DEFAULT_VALIDITY_FACTOR;
     }
-
-    /** With the default priority. */
-    public ReplicaSettings(
-            long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
-            boolean writeQuorum, String preferredZone) {
-        this(validityFactor, noFailover, migrationBarrier, allowMigration, pingPeriodMs, writeQuorum, preferredZone,
-                ReplicaPriority.DEFAULT, false, false);
-    }
-
-    /** Without a write quorum and a preferred zone. */
-    public ReplicaSettings(
-            long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs) {
-        this(validityFactor, noFailover, migrationBarrier, allowMigration, pingPeriodMs, false, "");
-    }
-
-    /** Redis's defaults. */
-    public static final ReplicaSettings DEFAULT = new ReplicaSettings(DEFAULT_VALIDITY_FACTOR, false, 1, true, 10_000);
 }

@@ -67,17 +67,6 @@ public record NodesFile(
         StoredVoters voters,
         @Nullable StoredRecords records) {
 
-    /** A file without Granary's own fields, as redis-server writes it. */
-    public NodesFile(
-            List<Entry> nodes,
-            Map<Integer, NodeId> migrating,
-            Map<Integer, NodeId> importing,
-            long currentEpoch,
-            long lastVoteEpoch) {
-        this(nodes, migrating, importing, currentEpoch, lastVoteEpoch, Map.of(), List.of(), SlotSet.EMPTY, List.of(),
-                Map.of(), false, StoredVoters.NONE, null);
-    }
-
     public NodesFile {
         nodes = List.copyOf(nodes);
         migrating = Map.copyOf(migrating);
@@ -155,10 +144,6 @@ public record NodesFile(
 
         public Loaded {
             skipped = Set.copyOf(skipped);
-        }
-
-        public Loaded(NodesFile file, @Nullable String warning) {
-            this(file, warning, Set.of());
         }
 
         public boolean previousGeneration() {

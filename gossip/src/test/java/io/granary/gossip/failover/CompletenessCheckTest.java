@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Input;
 import io.granary.gossip.Intact;
@@ -16,7 +16,6 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
@@ -61,13 +60,13 @@ final class CompletenessCheckTest {
         sibling.offset = 50;
         stamp(sibling, 0);
         sibling.ping();
-        subject.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
-                .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, true, ""))));
+        subject.give(new Input.Reconfigured(Fixtures.onPort(7000, 1000,
+                Fixtures.replicas(10, false, 1, true, 10_000, true, ""))));
     }
 
     private void stamp(Peer peer, long answered) {
         peer.messageFlags = BusHeader.STORES_RECORDS;
-        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, 0, false, false, false);
+        peer.stamp = Fixtures.stamp(peer.busPort, ++sequence, answered, 0, false, false, false);
     }
 
     /** The subject is intact, and learns that the set has the primary and these replicas. */
@@ -202,7 +201,7 @@ final class CompletenessCheckTest {
     }
 
     private void primaryIsBehind(long ping) {
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, ping, 0, false, true, false);
+        primary.stamp = Fixtures.stamp(primary.busPort, ++sequence, ping, 0, false, true, false);
         primary.heartbeat(primary.ourLink, MessageType.PONG, List.of(), List.of(copy(0, Intact.NO)));
     }
 
@@ -302,7 +301,7 @@ final class CompletenessCheckTest {
         subject.give(new Input.Replicated(new ReplicationStatus(100, 0, true, true)));
         isElected();
         assertTrue(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
-        subject.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)));
+        subject.give(new Input.Reconfigured(Fixtures.onPort(7000, 1000)));
         subject.pass(200);
         assertFalse(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
     }

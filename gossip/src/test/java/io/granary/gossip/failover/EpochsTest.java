@@ -3,15 +3,16 @@ package io.granary.gossip.failover;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Neighbourhood;
-import io.granary.gossip.machine.Peer.Subject;
+import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -117,7 +118,7 @@ final class EpochsTest {
     @Test
     void whoMayHaveLostItsEpochTakesANewOneOnceItsClaimsAreConfirmed() {
         NodeId id = new NodeId("5".repeat(40));
-        NodesFile file = new NodesFile(
+        NodesFile file = Fixtures.nodesFile(
                 List.of(new NodesFile.Entry(id, "", 1, 0, 2, "", "", "", id.hex(), Set.of(NodeFlag.MYSELF, NodeFlag.PRIMARY),
                         null, 0, 0, 4, true, SlotSet.of(5))),
                 Map.of(), Map.of(), 6, 0);

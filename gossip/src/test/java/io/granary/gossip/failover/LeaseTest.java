@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
@@ -49,7 +50,7 @@ final class LeaseTest {
     }
 
     private void stamp(Peer peer, long answered, int pledgeMs) {
-        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, pledgeMs, false, false, false);
+        peer.stamp = Fixtures.stamp(peer.busPort, ++sequence, answered, pledgeMs, false, false, false);
     }
 
     /** A peer asks the subject for a pledge. Returns the length of the pledge in milliseconds. */
@@ -447,7 +448,7 @@ final class LeaseTest {
         assertEquals(0, ping(one));
 
         subject.outputs.clear();
-        two.stamp = new BusHeader.Stamp(two.busPort, ++sequence, 0, 0, false, true, false);
+        two.stamp = Fixtures.stamp(two.busPort, ++sequence, 0, 0, false, true, false);
         two.ping();
         assertEquals(0, pledged(two));
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.OperatorRequest.FailoverKind;
@@ -50,7 +51,7 @@ final class ManualFailoverTest {
     }
 
     private static BusHeader.Stamp stamp(Peer peer, long number) {
-        return new BusHeader.Stamp(peer.busPort, number);
+        return Fixtures.stamp(peer.busPort, number);
     }
 
     private void pings(Peer peer) {

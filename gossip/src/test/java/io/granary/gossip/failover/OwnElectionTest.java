@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
@@ -143,7 +144,7 @@ final class OwnElectionTest {
         replica.primary = third.id;
         replica.slots = third.slots;
         replica.configEpoch = third.configEpoch;
-        replica.stamp = new BusHeader.Stamp(1, 1);
+        replica.stamp = Fixtures.stamp(1, 1);
         replica.ping();
         return replica;
     }
@@ -177,7 +178,7 @@ final class OwnElectionTest {
         primaryFails();
         sibling.pong();
 
-        second.stamp = new BusHeader.Stamp(1, 1);
+        second.stamp = Fixtures.stamp(1, 1);
         List.of(second, third, successor).forEach(voter -> vote(voter, 11));
         assertFalse(leads());
         vote(primary, 11);
@@ -402,10 +403,10 @@ final class OwnElectionTest {
         subject.pass(200);
         assertTrue(requests().isEmpty());
         replicated(100, 1000);
-        subject.give(new Input.Reconfigured(settings(new ReplicaSettings(10, true, 1, true, 10_000))));
+        subject.give(new Input.Reconfigured(settings(Fixtures.replicas(10, true, 1, true, 10_000))));
         subject.pass(200);
         assertTrue(requests().isEmpty());
-        subject.give(new Input.Reconfigured(settings(ReplicaSettings.DEFAULT)));
+        subject.give(new Input.Reconfigured(settings(Fixtures.REPLICAS)));
         subject.pass(200);
         assertFalse(requests().isEmpty());
     }
@@ -420,13 +421,13 @@ final class OwnElectionTest {
         sibling.pong();
         subject.pass(200);
         assertTrue(requests().isEmpty());
-        subject.give(new Input.Reconfigured(settings(new ReplicaSettings(0, false, 1, true, 10_000))));
+        subject.give(new Input.Reconfigured(settings(Fixtures.replicas(0, false, 1, true, 10_000))));
         subject.pass(200);
         assertFalse(requests().isEmpty());
     }
 
     private static GossipSettings settings(ReplicaSettings replicas) {
-        return GossipSettings.onPort(7000).withNodeTimeoutMs(1000).withReplicas(replicas);
+        return Fixtures.onPort(7000, 1000, replicas);
     }
 
     @Test

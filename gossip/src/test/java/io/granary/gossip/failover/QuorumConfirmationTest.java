@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
@@ -12,7 +12,6 @@ import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
@@ -78,7 +77,7 @@ final class QuorumConfirmationTest {
         Peer asker = voters.getFirst();
         asker.configEpoch = EPOCH + 1;
         asker.currentEpoch = EPOCH + 1;
-        asker.stamp = new BusHeader.Stamp(1, ++sequence, 0, 0, false, false, true);
+        asker.stamp = Fixtures.stamp(1, ++sequence, 0, 0, false, false, true);
 
         asker.ping();
         assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(pong -> pong.header().requireStamp().confirmation());
@@ -102,14 +101,14 @@ final class QuorumConfirmationTest {
         voter.configEpoch = slot;
         voter.currentEpoch = EPOCH;
         voter.messageFlags = BusHeader.STORES_RECORDS;
-        voter.stamp = new BusHeader.Stamp(1, ++sequence);
+        voter.stamp = Fixtures.stamp(1, ++sequence);
         voter.ping();
         voters.add(voter);
     }
 
     private void propose() {
-        primary.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
-                .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, true, ""))));
+        primary.give(new Input.Reconfigured(Fixtures.onPort(7000, 1000,
+                Fixtures.replicas(10, false, 1, true, 10_000, true, ""))));
         primary.outputs.clear();
         primary.give(new Input.Replicated(new ReplicationStatus(1, 0, true, true)));
         Set<NodeId> alone = Set.of(primary.gossip.myself());
@@ -127,7 +126,7 @@ final class QuorumConfirmationTest {
                 .filter(BusHeader.Stamp::confirmation).toList().getLast().sequence();
         for (int index : indexes) {
             Peer voter = voters.get(index);
-            voter.stamp = new BusHeader.Stamp(1, ++sequence, question, 0, false, false, true);
+            voter.stamp = Fixtures.stamp(1, ++sequence, question, 0, false, false, true);
             voter.pong();
         }
     }

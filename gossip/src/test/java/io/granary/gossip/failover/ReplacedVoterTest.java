@@ -2,6 +2,7 @@ package io.granary.gossip.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
@@ -117,7 +118,7 @@ final class ReplacedVoterTest {
     }
 
     private void replaceAVoterDuring(Machine asking, Runnable question) {
-        hood.machines.forEach(each -> each.give(new Input.Reconfigured(each.settings.withNodeTimeoutMs(LONG_TIMEOUT_MS))));
+        hood.machines.forEach(each -> each.give(new Input.Reconfigured(Fixtures.withNodeTimeoutMs(each.settings, LONG_TIMEOUT_MS))));
         Machine[] others = hood.machines.stream().filter(each -> each != asking && each != early && each != late).toArray(Machine[]::new);
         hood.isolate(asking, early);
         question.run();

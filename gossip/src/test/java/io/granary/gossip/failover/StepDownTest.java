@@ -7,14 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
@@ -46,14 +45,14 @@ final class StepDownTest {
         Peer redis = new Peer(primary, '1');
         Peer replica = new Peer(primary, '2');
         replica.primary = primary.gossip.myself();
-        replica.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, false, false);
+        replica.stamp = Fixtures.stamp(7, 1, 0, 0, false, false, false);
         replica.ping();
         primary.give(new Input.StartedBehind());
         assertTrue(primary.gossip.diagnostics().behind());
         primary.outputs.clear();
         redis.ping();
         assertEquals(List.of(), sentOver(redis.link));
-        replica.stamp = new BusHeader.Stamp(7, 2, 0, 0, false, false, false);
+        replica.stamp = Fixtures.stamp(7, 2, 0, 0, false, false, false);
         replica.ping();
         primary.pass(100);
         assertFalse(primary.gossip.diagnostics().behind());
@@ -99,8 +98,8 @@ final class StepDownTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aSilentReplicaIsGivenUpOnlyWithoutAWriteQuorum(boolean quorum) {
-        primary.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
-                .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, quorum, ""))));
+        primary.give(new Input.Reconfigured(Fixtures.onPort(7000, 1000,
+                Fixtures.replicas(10, false, 1, true, 10_000, quorum, ""))));
         foreignReplicaWithMore();
 
         primary.pass(50_000);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -33,7 +34,7 @@ final class ToldOffsetTest {
     private long sequence;
 
     private void stamp(Peer peer, boolean behind) {
-        peer.stamp = new BusHeader.Stamp(7, ++sequence, 0, 0, false, behind, false);
+        peer.stamp = Fixtures.stamp(7, ++sequence, 0, 0, false, behind, false);
     }
 
     /** A replica has this offset in its replication log. Returns the offset that it tells its primary. */
@@ -80,7 +81,7 @@ final class ToldOffsetTest {
     @Test
     void aReplicaThatStartsAgainHasNoMoreThanItsPrimary() {
         NodeId me = new NodeId("5".repeat(40));
-        Subject replica = Subject.restored(new NodesFile(
+        Subject replica = Subject.restored(Fixtures.nodesFile(
                 List.of(entry(me, PRIMARY, SlotSet.EMPTY, NodeFlag.MYSELF, NodeFlag.REPLICA),
                         entry(PRIMARY, null, SlotSet.of(5), NodeFlag.PRIMARY)),
                 Map.of(), Map.of(), 8, 7), null);

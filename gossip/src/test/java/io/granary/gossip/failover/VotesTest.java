@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
@@ -93,7 +94,7 @@ final class VotesTest {
     void aVoteIsSyncedAlthoughItChangesNothingElse() {
         prepare();
         witness.currentEpoch = 9;
-        witness.stamp = new BusHeader.Stamp(1, 1);
+        witness.stamp = Fixtures.stamp(1, 1);
         witness.ping(new GossipEntry(failed.id, 0, 0, "10.0.0.9", 7000 + 'a', 0, failed.busPort, 1, 9));
         subject.savesAtOnce = false;
 
@@ -156,7 +157,7 @@ final class VotesTest {
     void aVoterThatMayHaveASuccessorGivesNoVote() {
         prepare();
         witness.currentEpoch = 8;
-        witness.stamp = new BusHeader.Stamp(1, 1);
+        witness.stamp = Fixtures.stamp(1, 1);
         witness.ping(new GossipEntry(subject.gossip.myself(), 0, 0, "10.0.0.5", 7000, 0, 17000, 1, 8));
 
         request(9);
@@ -191,7 +192,7 @@ final class VotesTest {
         assertEquals(1, votes());
         request(9);
         refused("already voted for epoch 9");
-        replica.stamp = new BusHeader.Stamp(1, 1);
+        replica.stamp = Fixtures.stamp(1, 1);
         request(9);
         assertEquals(1, votes(), "the same vote again, for one who does not count it twice");
         subject.outputs.clear();
@@ -271,7 +272,7 @@ final class VotesTest {
     private boolean getsVote(Peer candidate, long epoch) {
         subject.outputs.clear();
         candidate.currentEpoch = epoch;
-        candidate.stamp = new BusHeader.Stamp(epoch, 1);
+        candidate.stamp = Fixtures.stamp(epoch, 1);
         candidate.send(candidate.link, new BusMessage.FailoverAuthRequest(candidate.header()));
         return votes() > 0;
     }
@@ -307,7 +308,7 @@ final class VotesTest {
     @Test
     void aPrimaryThatIsBackWithAnOldSnapshotIsReplacedOnlyByWhoHasMore() {
         prepare();
-        failed.stamp = new BusHeader.Stamp(1, 10, 0, 0, false, true, false);
+        failed.stamp = Fixtures.stamp(1, 10, 0, 0, false, true, false);
         failed.offset = 50;
         failed.ping();
         replica.offset = 50;
@@ -346,7 +347,7 @@ final class VotesTest {
 
     @Test
     void whoMayHaveForgottenAVoteWaitsUntilNoElectionOfItCanBeOpen() {
-        NodesFile file = new NodesFile(
+        NodesFile file = Fixtures.nodesFile(
                 List.of(
                         entry(subject.gossip.myself(), SlotSet.of(5), NodeFlag.MYSELF, NodeFlag.PRIMARY),
                         entry(failed.id, SlotSet.of(1, 2), NodeFlag.PRIMARY, NodeFlag.FAIL),

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
@@ -68,7 +68,7 @@ final class MachineFuzzTest {
         peer.slots = slots();
         peer.primary = random.nextInt(3) == 0 ? id() : null;
         peer.messageFlags = random.nextInt(8);
-        peer.stamp = random.nextInt(4) == 0 ? null : new BusHeader.Stamp(random.nextInt(2), random.nextInt(10_000));
+        peer.stamp = random.nextInt(4) == 0 ? null : Fixtures.stamp(random.nextInt(2), random.nextInt(10_000));
         long link = random.nextBoolean() ? peer.link : peer.ourLink;
         switch (random.nextInt(12)) {
             case 0 -> peer.send(link, new BusMessage.Fail(peer.header(), id()));
@@ -87,7 +87,7 @@ final class MachineFuzzTest {
     private void heartbeat(Peer peer, long link) {
         List<GossipEntry> gossip = new ArrayList<>();
         for (int i = random.nextInt(3); i > 0; i--) {
-            gossip.add(new GossipEntry(
+            gossip.add(Fixtures.entry(
                     id(), 0, random.nextInt(), random.nextBoolean() ? "" : "10.0.0.8", random.nextInt(65536), 0,
                     random.nextInt(65536), random.nextInt(1024) & ~16));
         }

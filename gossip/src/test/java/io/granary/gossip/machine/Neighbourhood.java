@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeId;
@@ -59,7 +60,7 @@ public final class Neighbourhood {
 
         Machine(int port) {
             this.port = port;
-            this.settings = GossipSettings.onPort(port).withNodeTimeoutMs(NODE_TIMEOUT_MS);
+            this.settings = Fixtures.onPort(port, NODE_TIMEOUT_MS);
         }
 
         public NodeId id() {

@@ -3,8 +3,8 @@ package io.granary.gossip.machine;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
-import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeId;
@@ -17,6 +17,7 @@ import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 
 /** A machine under test and its simulated peers. The test sets every field of their messages. */
 public final class Peer {
@@ -37,13 +38,13 @@ public final class Peer {
 
         public static Subject fresh() {
             return new Subject(Gossip.fresh(
-                    new NodeId("5".repeat(40)), GossipSettings.onPort(7000).withNodeTimeoutMs(1000), new Random(5)));
+                    new NodeId("5".repeat(40)), Fixtures.onPort(7000, 1000), new Random(5)));
         }
 
         public static Subject restored(NodesFile file, String warning) {
             return new Subject(Gossip.restored(
-                    new NodesFile.Loaded(file, warning),
-                    GossipSettings.onPort(7000).withNodeTimeoutMs(1000),
+                    new NodesFile.Loaded(file, warning, Set.of()),
+                    Fixtures.onPort(7000, 1000),
                     new Random(5)));
         }
 

@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.wire.BusDecoder;
 import io.granary.gossip.wire.BusEncoder;
@@ -229,8 +228,8 @@ final class RealPeersTest {
         Bus(int port) throws IOException {
             server = new ServerSocket(port + BUS_DISTANCE, 50, InetAddress.getLoopbackAddress());
             Random random = new Random(42);
-            gossip = Gossip.fresh(NodeId.random(random), new GossipSettings(
-                    1000, true, port, 0, port + BUS_DISTANCE, false, false, "", "", "", "", ReplicaSettings.DEFAULT), random);
+            gossip = Gossip.fresh(NodeId.random(random), Fixtures.settings(
+                    1000, true, port, 0, port + BUS_DISTANCE, false, false, "", "", "", "", Fixtures.REPLICAS), random);
             give(new Input.Started());
             Thread.startVirtualThread(this::accept);
             Thread.startVirtualThread(() -> {

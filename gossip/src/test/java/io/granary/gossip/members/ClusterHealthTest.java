@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
@@ -54,8 +54,8 @@ final class ClusterHealthTest {
         assertFalse(one.view.ok());
         GossipSettings strict = one.settings;
         one.give(new Input.Reconfigured(
-                new GossipSettings(
-                        1000, false, strict.port(), 0, strict.busPort(), false, false, "", "", "", "", ReplicaSettings.DEFAULT)));
+                Fixtures.settings(
+                        1000, false, strict.port(), 0, strict.busPort(), false, false, "", "", "", "", Fixtures.REPLICAS)));
         assertTrue(one.view.ok());
     }
 

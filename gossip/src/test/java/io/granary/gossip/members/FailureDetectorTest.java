@@ -4,15 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.GossipEntry;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Neighbourhood;
+import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
@@ -72,7 +71,7 @@ final class FailureDetectorTest {
         Subject replica = Subject.fresh();
         List<Peer> primaries = List.of(new Peer(replica, 'a'), new Peer(replica, 'b'), new Peer(replica, 'c'));
         Peer behind = primaries.getLast();
-        behind.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, true, false);
+        behind.stamp = Fixtures.stamp(7, 1, 0, 0, false, true, false);
         for (Peer primary : primaries) {
             primary.slots = SlotSet.of(primaries.indexOf(primary));
             primary.ping();
@@ -83,7 +82,7 @@ final class FailureDetectorTest {
         assertTrue(behind.seen().is(NodeFlag.PFAIL));
 
         primaries.getFirst().reconnect();
-        primaries.getFirst().ping(new GossipEntry(behind.id, 0, 0, "10.0.0.9", 0, 0, behind.busPort, NodeFlag.PFAIL.bit()));
+        primaries.getFirst().ping(Fixtures.entry(behind.id, 0, 0, "10.0.0.9", 0, 0, behind.busPort, NodeFlag.PFAIL.bit()));
 
         assertEquals(counts, behind.seen().is(NodeFlag.FAIL));
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
@@ -15,7 +16,6 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
@@ -108,12 +108,12 @@ final class MembershipTest {
     void aNodeThatIsAnsweredAsAStrangerMeetsAgainUntilItIsAMember() {
         Peer.Subject subject = Peer.Subject.fresh();
         Peer peer = new Peer(subject, 'a');
-        peer.stamp = new BusHeader.Stamp(1, 1, 0, 0, false, false, false);
+        peer.stamp = Fixtures.stamp(1, 1, 0, 0, false, false, false);
         peer.pong();
         subject.outputs.clear();
         subject.pass(1500);
         assertEquals(1, meets(subject));
-        peer.stamp = new BusHeader.Stamp(1, 2, 1, 0, false, false, false);
+        peer.stamp = Fixtures.stamp(1, 2, 1, 0, false, false, false);
         peer.pong();
         subject.outputs.clear();
         subject.pass(5000);
@@ -165,7 +165,7 @@ final class MembershipTest {
         mover.stop();
         neighbourhood.pass(300);
         GossipSettings old = mover.settings;
-        mover.settings = GossipSettings.onPort(9000).withNodeTimeoutMs(old.nodeTimeoutMs());
+        mover.settings = Fixtures.onPort(9000, old.nodeTimeoutMs());
         mover.start();
         neighbourhood.pass(2000);
         for (Machine member : members) {
@@ -195,9 +195,9 @@ final class MembershipTest {
         neighbourhood.meet(one, two);
         neighbourhood.pass(500);
         GossipSettings plain = two.settings;
-        two.give(new Input.Reconfigured(new GossipSettings(
+        two.give(new Input.Reconfigured(Fixtures.settings(
                 1000, true, plain.port(), 0, plain.busPort(), false, false, "", "two.example.org", "number-two", "eu-1b",
-                ReplicaSettings.DEFAULT)));
+                Fixtures.REPLICAS)));
         neighbourhood.pass(2000);
         assertEquals("two.example.org", one.sees(two).hostname());
         assertEquals("number-two", one.sees(two).humanName());
@@ -212,8 +212,8 @@ final class MembershipTest {
     @Test
     void aStrangerIsToldTheNamesIfItReadsThem() {
         Peer.Subject subject = Peer.Subject.fresh();
-        subject.give(new Input.Reconfigured(new GossipSettings(
-                1000, true, 7000, 0, 17000, false, false, "", "one.example.org", "", "eu-1a", ReplicaSettings.DEFAULT)));
+        subject.give(new Input.Reconfigured(Fixtures.settings(
+                1000, true, 7000, 0, 17000, false, false, "", "one.example.org", "", "eu-1a", Fixtures.REPLICAS)));
         Peer stranger = new Peer(subject, new NodeId("9".repeat(40)));
         stranger.ping();
         assertEquals(List.of(), subject.sent(BusMessage.Heartbeat.class).getLast().extensions());
@@ -227,8 +227,8 @@ final class MembershipTest {
     @Test
     void onlyNodesThatMayKnowZonesAreToldTheZone() {
         Peer.Subject subject = Peer.Subject.fresh();
-        subject.give(new Input.Reconfigured(new GossipSettings(
-                1000, true, 7000, 0, 17000, false, false, "", "", "", "eu-1a", ReplicaSettings.DEFAULT)));
+        subject.give(new Input.Reconfigured(Fixtures.settings(
+                1000, true, 7000, 0, 17000, false, false, "", "", "", "eu-1a", Fixtures.REPLICAS)));
         Peer peer = new Peer(subject, '9');
         peer.messageFlags = BusHeader.EXTENSIONS;
         PingExtension zone = new PingExtension.Zone("eu-1a");
@@ -270,7 +270,7 @@ final class MembershipTest {
     @Test
     void ofTooManyForgottenNodesTheOldestAreForgotten() {
         Random random = new Random(1);
-        ClusterState state = new ClusterState(GossipSettings.onPort(7000), random, new Node(NodeId.random(random), "", 0));
+        ClusterState state = new ClusterState(Fixtures.onPort(7000), random, new Node(NodeId.random(random), "", 0));
         Blacklist blacklist = new Blacklist(state);
         NodeId first = NodeId.random(state.random);
         blacklist.add(first, 3600);

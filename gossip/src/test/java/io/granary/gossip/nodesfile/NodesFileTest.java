@@ -69,7 +69,7 @@ final class NodesFileTest {
 
     @Test
     void whatIsWrittenIsReadAgain() {
-        assertEquals(new NodesFile.Loaded(FILE, null), NodesFile.load(TEXT, null));
+        assertEquals(new NodesFile.Loaded(FILE, null, Set.of()), NodesFile.load(TEXT, null));
     }
 
     @Test
@@ -111,7 +111,7 @@ final class NodesFileTest {
     void whatAnEditorAddsToAFileChangesNothing() {
         for (String lineEnd : List.of("\r\n", "\r")) {
             byte[] edited = bytes("\u00ef\u00bb\u00bf" + FILE.text().replace("\n", lineEnd));
-            assertEquals(new NodesFile.Loaded(FILE, null), NodesFile.load(edited, null));
+            assertEquals(new NodesFile.Loaded(FILE, null, Set.of()), NodesFile.load(edited, null));
         }
     }
 
@@ -248,7 +248,7 @@ final class NodesFileTest {
         for (List<InSyncRecord> records : List.of(List.<InSyncRecord>of(), List.of(record, record.closed()))) {
             NodesFile file = new NodesFile(FILE.nodes(), Map.of(), Map.of(), 12, 12, Map.of(), List.of(), SlotSet.EMPTY, List.of(),
                     Map.of(), true, StoredVoters.NONE, new StoredRecords(2, Intact.Mark.SYNCED, true, records));
-            assertEquals(new NodesFile.Loaded(file, null), NodesFile.load(bytes(file.text()), null));
+            assertEquals(new NodesFile.Loaded(file, null, Set.of()), NodesFile.load(bytes(file.text()), null));
             assertThat(file.text()).containsPattern("lastVoteEpoch 12 newcomer \\S+ newcomer yes ");
         }
     }
@@ -263,7 +263,7 @@ final class NodesFileTest {
             StoredVoters voters = new StoredVoters(list, ballot, new VoterMessage.Proposal(ballot, VoterList.OWNERS), List.of(TWO));
             NodesFile file = new NodesFile(
                     FILE.nodes(), Map.of(), Map.of(), 12, 12, Map.of(), List.of(), SlotSet.EMPTY, List.of(), Map.of(), true, voters, null);
-            assertEquals(new NodesFile.Loaded(file, null), NodesFile.load(bytes(file.text()), null));
+            assertEquals(new NodesFile.Loaded(file, null, Set.of()), NodesFile.load(bytes(file.text()), null));
             assertThat(file.text()).containsPattern("lastVoteEpoch 12 " + (list.isNamed() ? "voters" : "newcomer") + " \\S+ newcomer yes ");
         }
     }

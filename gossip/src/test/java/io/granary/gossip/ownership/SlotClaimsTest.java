@@ -7,16 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.ReplicaSettings;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
@@ -252,7 +251,7 @@ final class SlotClaimsTest {
         claims(b, 3, SlotSet.of(1));
 
         a.primary = b.id;
-        a.stamp = new BusHeader.Stamp(1, 1);
+        a.stamp = Fixtures.stamp(1, 1);
         claims(a, 4, SlotSet.of(1, 20));
         assertEquals(b.id, owner(20));
     }
@@ -268,21 +267,21 @@ final class SlotClaimsTest {
 
     @Test
     void wordsFromBeforeAPauseChangeNothing() {
-        a.stamp = new BusHeader.Stamp(1, 10);
+        a.stamp = Fixtures.stamp(1, 10);
         claims(a, 3, SlotSet.of(1));
         a.reconnect();
-        a.stamp = new BusHeader.Stamp(1, 12);
+        a.stamp = Fixtures.stamp(1, 12);
         claims(a, 5, SlotSet.of(2));
-        a.stamp = new BusHeader.Stamp(1, 11);
+        a.stamp = Fixtures.stamp(1, 11);
         a.slots = SlotSet.of(3);
         a.ping();
         assertNull(owner(3));
         // A new process of the same node is believed only on a newer connection.
-        a.stamp = new BusHeader.Stamp(2, 1);
+        a.stamp = Fixtures.stamp(2, 1);
         a.reconnect();
         claims(a, 6, SlotSet.of(4));
         assertEquals(a.id, owner(4));
-        a.stamp = new BusHeader.Stamp(1, 99);
+        a.stamp = Fixtures.stamp(1, 99);
         a.link = a.ourLink;
         claims(a, 7, SlotSet.of(5));
         assertNull(owner(5));
@@ -319,8 +318,8 @@ final class SlotClaimsTest {
 
     @Test
     void aPrimaryWhoseLastSlotItsSuccessorHasGivenOnFollowsTheSuccessor() {
-        subject.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
-                .withReplicas(new ReplicaSettings(10, false, 1, false, 10_000))));
+        subject.give(new Input.Reconfigured(Fixtures.onPort(7000, 1000,
+                Fixtures.replicas(10, false, 1, false, 10_000))));
         subject.ask(new OperatorRequest.AddSlots(new int[] {0, 1, 2, 3}));
         b.primary = subject.gossip.myself();
         claims(b, 0, SlotSet.range(0, 3));

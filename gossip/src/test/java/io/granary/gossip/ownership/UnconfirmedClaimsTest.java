@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
@@ -157,7 +157,7 @@ final class UnconfirmedClaimsTest {
         target.disk = file;
         for (Machine each : List.of(target, listener)) {
             each.stop();
-            each.settings = each.settings.withReplicas(new ReplicaSettings(0, true, 1, false, 10_000, true, ""));
+            each.settings = Fixtures.withReplicas(each.settings, Fixtures.replicas(0, true, 1, false, 10_000, true, ""));
         }
         listener.start();
         target.start();

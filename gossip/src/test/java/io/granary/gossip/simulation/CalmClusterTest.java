@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.NodeFlag;
 import io.granary.slots.tier.Tier;
 import java.util.ArrayList;
@@ -92,7 +93,7 @@ final class CalmClusterTest {
         startCalm(seed);
         SimulatedNode primary = simulation.node(1);
         simulation.run(100 * seed);
-        primary.reconfigure(primary.settings().withNodeTimeoutMs(300));
+        primary.reconfigure(Fixtures.withNodeTimeoutMs(primary.settings(), 300));
         List<Boolean> served = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             simulation.run(10);

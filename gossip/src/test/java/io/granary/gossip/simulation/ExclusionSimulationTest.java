@@ -2,8 +2,8 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -241,7 +241,7 @@ final class ExclusionSimulationTest {
         simulation.start(shards * (1 + replicas), nodeTimeoutMs);
         for (SimulatedNode node : simulation.nodes()) {
             node.clockRate(0.99 + simulation.random().nextDouble(0.02));
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(10, false, 1, false, 10_000, true, "")));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(10, false, 1, false, 10_000, true, "")));
             node.replication().durable(true);
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(silentMs));
         }

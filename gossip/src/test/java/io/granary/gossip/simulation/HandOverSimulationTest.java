@@ -2,8 +2,8 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class HandOverSimulationTest {
         for (SimulatedNode node : simulation.nodes()) {
             node.clockRate(0.99 + random.nextDouble(0.02));
             node.replication().durable(durable);
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(10, false, 1, migrates, 10_000)));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(10, false, 1, migrates, 10_000)));
         }
         simulation.formShards(primaries);
         Voting.begin(simulation);

@@ -2,9 +2,9 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.StoredRecords;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -178,7 +178,7 @@ final class InSyncSetTest extends OnQuorumCluster {
         primary = node(1);
         for (SimulatedNode node : nodes(1, 4)) {
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS));
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, true, "")));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(0, false, 1, false, 10_000, true, "")));
             node.start();
         }
         awaitStored(2);
@@ -221,7 +221,7 @@ final class InSyncSetTest extends OnQuorumCluster {
         node(3).kill(false);
         for (SimulatedNode node : nodes(1, 2)) {
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS));
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, true, "")));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(0, false, 1, false, 10_000, true, "")));
         }
         awaitStored(2);
         primary.kill(true);
@@ -234,7 +234,8 @@ final class InSyncSetTest extends OnQuorumCluster {
     void theEndOfTheWriteQuorumClosesTheRecord() {
         start(3);
         awaitStored(2);
-        simulation.nodes().forEach(node -> node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000))));
+        simulation.nodes().forEach(node ->
+                node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(0, false, 1, false, 10_000))));
         simulation.run(NODE_TIMEOUT_MS);
         primary.kill(true);
         restart(replica);

@@ -2,9 +2,9 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ final class MixedQuorumTest extends OnQuorumCluster {
     private void restartAs(Server server, SimulatedNode node) {
         node.kill(true);
         node.appearAs(server);
-        node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, server != Server.REDIS, "")));
+        node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(0, false, 1, false, 10_000, server != Server.REDIS, "")));
         node.start();
     }
 

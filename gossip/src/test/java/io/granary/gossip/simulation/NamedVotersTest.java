@@ -3,6 +3,7 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.Output;
@@ -259,7 +260,7 @@ final class NamedVotersTest extends OnQuorumCluster {
     @Test
     void aSilentPrimaryIsReplacedSoonAfterTheNodeTimeout() {
         startThreeNodes();
-        simulation.nodes().forEach(node -> node.reconfigure(node.settings().withNodeTimeoutMs(15_000)));
+        simulation.nodes().forEach(node -> node.reconfigure(Fixtures.withNodeTimeoutMs(node.settings(), 15_000)));
         simulation.run(8000);
         primary.kill(true);
         assertThat(simulation.runUntil(() -> leads(replica) || leads(node(3)), 15_600)).isTrue();

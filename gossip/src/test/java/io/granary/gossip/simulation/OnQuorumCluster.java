@@ -2,7 +2,7 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.gossip.ReplicaSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.VoterList;
 import io.granary.slots.Slot;
 import java.util.List;
@@ -44,7 +44,7 @@ abstract class OnQuorumCluster {
     private void startNodes(int count) {
         simulation.start(count, NODE_TIMEOUT_MS);
         for (SimulatedNode node : simulation.nodes().reversed().subList(0, count)) {
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, true, "")));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(0, false, 1, false, 10_000, true, "")));
             node.replication().durable(true);
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS * 3 / 4));
         }
@@ -52,7 +52,7 @@ abstract class OnQuorumCluster {
 
     SimulatedNode joinWitness() {
         SimulatedNode joined = join();
-        joined.reconfigure(joined.settings().asWitness());
+        joined.reconfigure(Fixtures.asWitness(joined.settings()));
         await(() -> simulation.nodes().stream().allMatch(node -> node.view().voters().witnesses().contains(joined.id())));
         return joined;
     }

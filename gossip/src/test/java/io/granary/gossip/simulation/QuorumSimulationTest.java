@@ -2,8 +2,8 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.tier.Seeds;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -178,7 +178,7 @@ final class QuorumSimulationTest {
         simulation.start(PRIMARIES * (1 + replicas), nodeTimeoutMs);
         for (SimulatedNode node : simulation.nodes()) {
             node.clockRate(0.99 + simulation.random().nextDouble(0.02));
-            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(10, false, 1, false, 10_000, true, "")));
+            node.reconfigure(Fixtures.withReplicas(node.settings(), Fixtures.replicas(10, false, 1, false, 10_000, true, "")));
             // two failed processes may lose an acknowledged write, so the disks of these nodes keep all data
             node.replication().durable(true);
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation));

@@ -1,6 +1,7 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
@@ -131,26 +132,26 @@ final class Scenario {
 
     private static void set(SimulatedNode node, String directive, String value) {
         if (directive.equals("zone")) {
-            node.reconfigure(node.settings().withZone(value));
+            node.reconfigure(Fixtures.withZone(node.settings(), value));
             return;
         }
         ReplicaSettings old = node.settings().replicas();
         ReplicaSettings changed = switch (directive) {
-            case "validity-factor" -> new ReplicaSettings(
+            case "validity-factor" -> Fixtures.replicas(
                     Long.parseLong(value), old.noFailover(), old.migrationBarrier(), old.allowMigration(), 0);
-            case "no-failover" -> new ReplicaSettings(
+            case "no-failover" -> Fixtures.replicas(
                     old.validityFactor(), value.equals("yes"), old.migrationBarrier(), old.allowMigration(), 0);
-            case "migration-barrier" -> new ReplicaSettings(
+            case "migration-barrier" -> Fixtures.replicas(
                     old.validityFactor(), old.noFailover(), Integer.parseInt(value), old.allowMigration(), 0);
-            case "allow-replica-migration" -> new ReplicaSettings(
+            case "allow-replica-migration" -> Fixtures.replicas(
                     old.validityFactor(), old.noFailover(), old.migrationBarrier(), value.equals("yes"), 0);
-            case "write-quorum" -> new ReplicaSettings(
+            case "write-quorum" -> Fixtures.replicas(
                     old.validityFactor(), old.noFailover(), old.migrationBarrier(), old.allowMigration(), 0, value.equals("majority"), "");
-            case "preferred-zone" -> new ReplicaSettings(
+            case "preferred-zone" -> Fixtures.replicas(
                     old.validityFactor(), old.noFailover(), old.migrationBarrier(), old.allowMigration(), 0, old.writeQuorum(), value);
             default -> throw new IllegalArgumentException("no such directive: " + directive);
         };
-        node.reconfigure(node.settings().withReplicas(changed));
+        node.reconfigure(Fixtures.withReplicas(node.settings(), changed));
     }
 
     private void befalls(String verb, SimulatedNode node) {

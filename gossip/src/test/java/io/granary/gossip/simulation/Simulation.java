@@ -3,7 +3,7 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -126,7 +126,7 @@ final class Simulation {
         for (int i = 0; i < count; i++) {
             int number = nodes.size() + 1;
             SimulatedNode node = new SimulatedNode(
-                    number, this, GossipSettings.onPort(7000).withNodeTimeoutMs(nodeTimeoutMs),
+                    number, this, Fixtures.onPort(7000, nodeTimeoutMs),
                     RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong()));
             nodes.add(node);
             network.add(node);

@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
@@ -240,7 +241,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         sibling = replicasOf(target).getLast();
         SimulatedNode candidate = replicasOf(target).getFirst();
         simulation.ask(target, new OperatorRequest.BumpEpoch());
-        simulation.nodes().forEach(node -> node.reconfigure(node.settings().withNodeTimeoutMs(10 * NODE_TIMEOUT_MS)));
+        simulation.nodes().forEach(node -> node.reconfigure(Fixtures.withNodeTimeoutMs(node.settings(), 10 * NODE_TIMEOUT_MS)));
         simulation.run(100);
         moveUntilTheTargetClaims();
         simulation.network().partition(List.of(target), replicasOf(target));

@@ -2,9 +2,10 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.Fixtures;
+import io.granary.gossip.GossipSettings;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.tier.Tier;
 import java.util.List;
@@ -128,8 +129,8 @@ final class ZoneSimulationTest {
         for (int i = 0; i < simulation.nodes().size(); i++) {
             SimulatedNode node = simulation.nodes().get(i);
             node.clockRate(0.99 + simulation.random().nextDouble(0.02));
-            node.reconfigure(node.settings().withZone(ZONES.get((i + i / PRIMARIES / inOneZone) % ZONES.size()))
-                    .withReplicas(new ReplicaSettings(10, false, 1, false, 10_000, true, "")));
+            GossipSettings inZone = Fixtures.withZone(node.settings(), ZONES.get((i + i / PRIMARIES / inOneZone) % ZONES.size()));
+            node.reconfigure(Fixtures.withReplicas(inZone, Fixtures.replicas(10, false, 1, false, 10_000, true, "")));
             node.replication().durable(durable);
             SimulatedQuorum quorum = new SimulatedQuorum(node, simulation).ofOtherZones();
             node.replication().waitsForReplicas(simulation.seed() % 2 == 0 ? quorum.excludingAfter(nodeTimeoutMs * 3 / 4) : quorum);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
@@ -38,7 +39,7 @@ final class MessagesTest {
             nodes.add(new NodesFile.Entry(
                     id, "10.0.0.1", 1000 + i, 0, 11000 + i, "", "", "", id.hex(), of, null, 0, 0, i, false, SlotSet.of(i)));
         }
-        return Subject.restored(new NodesFile(nodes, Map.of(), Map.of(), others, 0), null);
+        return Subject.restored(Fixtures.nodesFile(nodes, Map.of(), Map.of(), others, 0), null);
     }
 
     private static BusMessage.Heartbeat answer(Subject subject) {
@@ -91,7 +92,7 @@ final class MessagesTest {
         Subject subject = among(others, NodeFlag.PRIMARY);
         Peer newcomer = new Peer(subject, subject.view.nodes().get(1).id());
         newcomer.messageFlags = BusHeader.EXTENSIONS;
-        newcomer.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, false, false);
+        newcomer.stamp = Fixtures.stamp(7, 1, 0, 0, false, false, false);
         subject.outputs.clear();
         newcomer.heartbeat(
                 newcomer.link, MessageType.PING, List.of(), List.of(new PingExtension.ShardId(newcomer.id.hex())));
@@ -102,7 +103,7 @@ final class MessagesTest {
     void whoIsToldNothingAboutOthersTellsNothingAboutOthers() {
         Subject subject = among(200, NodeFlag.PRIMARY);
         Peer peer = new Peer(subject, subject.view.nodes().get(1).id());
-        peer.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, false, false);
+        peer.stamp = Fixtures.stamp(7, 1, 0, 0, false, false, false);
         subject.outputs.clear();
         peer.ping();
         assertEquals(List.of(), subject.sent(BusMessage.Heartbeat.class).getLast().gossip());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Fixtures;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Intact;
@@ -56,7 +57,7 @@ final class BusCodecTest {
         assertTrue(!header.ok() && header.has(BusHeader.EXTENSIONS) && !header.has(BusHeader.PAUSED));
         assertNull(header.stamp());
         NodeId other = new NodeId("a1afc3bcf0ed849129e482bc4b285be2ddbf90ff");
-        assertEquals(List.of(new GossipEntry(other, 0, 0x6b02f0d5L, "127.0.0.1", 22257, 0, 27257, 1)), pong.gossip());
+        assertEquals(List.of(Fixtures.entry(other, 0, 0x6b02f0d5L, "127.0.0.1", 22257, 0, 27257, 1)), pong.gossip());
         assertEquals(List.of(new PingExtension.Hostname("node-22256.example.org")), pong.extensions());
     }
 
@@ -253,7 +254,7 @@ final class BusCodecTest {
                 MessageType.PING,
                 header(),
                 List.of(
-                        new GossipEntry(TWO, 5, 0xffffffffL, "::1", 65535, 0, 1, 1 | 4),
+                        Fixtures.entry(TWO, 5, 0xffffffffL, "::1", 65535, 0, 1, 1 | 4),
                         new GossipEntry(THREE, 0, 0, "", 0, 0, 0, 2 | 8 | 64, 3)),
                 List.of(
                         new PingExtension.Hostname("a-host.example.org"),

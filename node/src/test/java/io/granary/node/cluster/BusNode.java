@@ -1,10 +1,12 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.Configuration;
@@ -41,8 +43,7 @@ final class BusNode implements AutoCloseable {
 
     private BusNode(Path directory, int busPort, long nodeTimeoutMs, Clock clock) throws IOException {
         this.busPort = busPort;
-        GossipSettings settings = new GossipSettings(
-                nodeTimeoutMs, true, UNUSED_PORT, 0, busPort, false, false, "", "", "", "", ReplicaSettings.DEFAULT);
+        GossipSettings settings = settings(nodeTimeoutMs, UNUSED_PORT, busPort, false);
         driver = new GossipDriver(
                 settings,
                 directory.resolve("nodes.conf"),
@@ -61,6 +62,13 @@ final class BusNode implements AutoCloseable {
                 broken::set,
                 new PubSub(new TableMemory(memory, 1, 2)),
                 NodeLog.silent(), TestFaults.threads());
+    }
+
+    /** Redis's defaults for all other settings. */
+    static GossipSettings settings(long nodeTimeoutMs, int port, int busPort, boolean witness) {
+        ReplicaSettings replicas = new ReplicaSettings(10, false, 1, true, 10_000, false, "", ReplicaPriority.DEFAULT, false, false);
+        return new GossipSettings(
+                nodeTimeoutMs, true, port, 0, busPort, false, false, "", "", "", "", replicas, ClientAddress.NONE, false, witness);
     }
 
     static BusNode start(Path directory, int busPort, long nodeTimeoutMs) throws IOException {

@@ -96,7 +96,7 @@ class NodesFileStoreTest {
 
     private String load() throws IOException {
         try {
-            return store.load(GossipSettings.onPort(7000), new Random(1)).myself().hex();
+            return store.load(BusNode.settings(15000, 7000, 17000, false), new Random(1)).myself().hex();
         } catch (IOException refused) {
             assertThat(refused).hasMessageContaining("It is empty, but this node has been part of a cluster or has data");
             return "refused";
@@ -209,7 +209,7 @@ class NodesFileStoreTest {
                 %s 127.0.0.1:7001@17001 master - 0 0 2 connected 1
                 vars currentEpoch 2 lastVoteEpoch 0
                 """.formatted("a".repeat(40), "b".repeat(40));
-        GossipSettings witness = GossipSettings.onPort(7000).asWitness();
+        GossipSettings witness = BusNode.settings(15000, 7000, 17000, true);
         for (String role : List.of("master - 0 0 1 connected 0", "slave " + "b".repeat(40) + " 0 0 2 connected")) {
             Files.writeString(folder.resolve("nodes.conf"), file.formatted(role));
             assertThatIOException().isThrownBy(() -> store.load(witness, new Random(1)))

@@ -9,6 +9,7 @@ import io.granary.gossip.BusMessage;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.wire.BusEncoder;
 import io.granary.node.kit.TestNode;
 import io.granary.node.system.VersionFloor;
@@ -64,7 +65,7 @@ class VersionFloorTest {
 
     private static boolean isAnswered(TestNode node, MessageType type, NodeId sender, int stampVersion) throws IOException {
         BusHeader header = new BusHeader(sender, 0, 0, 0, SlotSet.EMPTY, null, "", 1, 0, 1 + BUS_PORT_OFFSET, NodeFlag.PRIMARY.bit(), false,
-                0, new BusHeader.Stamp(1, 1));
+                0, new BusHeader.Stamp(1, 1, 0, 0, false, false, false, ReplicationStatus.NO_EPOCH));
         byte[] frame = BusEncoder.encode(new BusMessage.Heartbeat(type, header, List.of(), List.of()));
         frame[STAMP_VERSION_AT] = (byte) stampVersion;
         try (Socket link = new Socket(InetAddress.getLoopbackAddress(), node.port() + BUS_PORT_OFFSET)) {
