@@ -184,6 +184,11 @@ public final class LocalCluster {
         return failures;
     }
 
+    /** The addresses at which the nodes serve the Sentinel protocol, according to their configuration files. */
+    public List<Address> sentinels() {
+        return nodes.stream().flatMap(node -> node.sentinel().stream()).toList();
+    }
+
     /** The nodes that run and accept commands without a password. */
     public List<Address> openNodes() {
         return nodes.stream().filter(LocalNode::isOpen).map(LocalNode::address).toList();

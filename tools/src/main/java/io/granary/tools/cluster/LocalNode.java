@@ -200,6 +200,12 @@ public final class LocalNode {
                 .map(entry -> entry.getKey() + " " + (entry.getValue().isEmpty() ? "\"\"" : entry.getValue())).sorted();
     }
 
+    /** Where the node serves the Sentinel protocol; empty if its configuration has no port for it. */
+    Optional<Address> sentinel() {
+        return ConfigExcerpt.of(configuration(), "sentinel-port"::equals).values().stream().map(Integer::valueOf)
+                .filter(port -> port > 0).map(Address::local).findFirst();
+    }
+
     /** Requires that the configuration has these lines, if there is one. */
     void require(List<String> directives) throws IOException {
         if (directives.isEmpty() || isNew()) {

@@ -150,7 +150,7 @@ final class UpCommand implements Callable<Integer> {
         int count = cluster.nodes().size();
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
-        Map<Address, Address> sentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
+        Map<Address, Address> newSentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
         Map<Address, Address> reads = furtherPorts(cluster, "--replica-port", replicaPort);
         Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
@@ -173,7 +173,7 @@ final class UpCommand implements Callable<Integer> {
             directives.add("appendonly yes");
         }
         cluster.configure(access,
-                node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)),
+                node -> Stream.of(directives, line("sentinel-port", newSentinels.get(node)), line("metrics-port", metrics.get(node)),
                         line("standalone-replica-port", reads.get(node)),
                         isWitness(node, cluster) ? List.of("cluster-witness yes") : List.<String>of())
                 .flatMap(List::stream).toList());
@@ -214,6 +214,7 @@ final class UpCommand implements Callable<Integer> {
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
         double seconds = deadline.elapsedSeconds();
         List<Integer> standalonePorts = SharedPorts.of(cluster.addresses().getFirst(), access);
+        List<String> sentinels = cluster.sentinels().stream().map(Address::toString).toList();
         if (formed) {
             String news = started == 0 ? "all ran already" : started + " started";
             Optional<String> refusal = site.flatMap(SiteRole::refusal);
@@ -234,7 +235,7 @@ final class UpCommand implements Callable<Integer> {
                         + "   for applications without cluster support: redis://127.0.0.1:" + standalonePort);
             }
             if (!sentinels.isEmpty()) {
-                screen.say("  sentinels " + String.join(",", texts(sentinels)));
+                screen.say("  sentinels " + String.join(",", sentinels));
             }
             showNextSteps(metrics, screen);
         } else {
@@ -242,7 +243,7 @@ final class UpCommand implements Callable<Integer> {
         }
         Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds, metrics);
         if (!sentinels.isEmpty()) {
-            facts.put("sentinels", texts(sentinels));
+            facts.put("sentinels", sentinels);
         }
         if (source != null) {
             facts.put("copiedKeys", copied);

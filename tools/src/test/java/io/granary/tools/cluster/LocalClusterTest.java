@@ -54,6 +54,14 @@ class LocalClusterTest {
     }
 
     @Test
+    void existingNodesKeepTheirSentinelPorts() throws IOException {
+        int first = cluster.firstPort();
+        cluster.configure(Access.within(TIMEOUT_MS), node -> node.port() == first ? List.of("sentinel-port 26379") : List.of());
+
+        assertThat(LocalCluster.resumed(folder.resolve("data"), null, null).sentinels()).containsExactly(Address.local(26379));
+    }
+
+    @Test
     @Tag("system")
     void aClusterIsFormedOnceAndSurvivesStoppingItsNodes() throws IOException {
         up();

@@ -134,7 +134,9 @@ class LauncherTest {
             assertThat(tell(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
             assertThat(shell("curl -fs http://" + up.path("metrics").get(0).asText() + "/readyz")).isEqualTo("ok\n");
 
-            assertThat(json("up", "--directive", quorum).path("ok").asBoolean()).isTrue();
+            JsonNode again = json("up", "--directive", quorum);
+            assertThat(again.path("ok").asBoolean()).isTrue();
+            assertThat(again.path("sentinels")).isEqualTo(up.path("sentinels"));
             assertThat(json("up", "--directive", "cluster-databases 4").path("problem").asText()).contains("without 'cluster-databases 4'");
         } finally {
             json("down");
