@@ -1,6 +1,6 @@
 package io.granary.tools.cluster;
 
-import java.util.LinkedHashMap;
+import com.google.common.collect.ImmutableMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,9 +50,6 @@ public record Blackout(boolean resumes, String text) {
 
     /** The same for programs. */
     public Map<String, Object> facts() {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("resumes", resumes);
-        facts.put("text", text);
-        return facts;
+        return ImmutableMap.of("resumes", resumes, "text", text);
     }
 }

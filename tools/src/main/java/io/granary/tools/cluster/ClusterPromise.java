@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.config.Promise;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
@@ -7,7 +8,6 @@ import io.granary.tools.cluster.Remedy.Action;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,11 +57,7 @@ public final class ClusterPromise {
 
     /** The same for programs. */
     public Map<String, Object> facts() {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("switch", wanted.position().word());
-        facts.put("text", text());
-        facts.put("shortfalls", shortfalls());
-        return facts;
+        return ImmutableMap.of("switch", wanted.position().word(), "text", text(), "shortfalls", shortfalls());
     }
 
     /** Each node that lacks a part of the promise, and then each shard whose writes may have one copy. */

@@ -1,11 +1,11 @@
 package io.granary.tools.cluster;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Finding.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -211,12 +211,11 @@ public final class ClusterVoters {
 
     /** The same for programs. */
     public Map<String, Object> facts() {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("named", areNamed());
-        facts.put("changing", areChanging());
-        facts.put("majority", isMajority(NodeReport::runs));
-        facts.put("ids", lists.getLast());
-        facts.put("text", text());
-        return facts;
+        return ImmutableMap.of(
+                "named", areNamed(),
+                "changing", areChanging(),
+                "majority", isMajority(NodeReport::runs),
+                "ids", lists.getLast(),
+                "text", text());
     }
 }

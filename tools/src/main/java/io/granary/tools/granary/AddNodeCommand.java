@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.ClusterPromise;
@@ -16,9 +17,7 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.VoterSwitch;
 import java.io.IOException;
 import java.util.EnumSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -144,11 +143,7 @@ final class AddNodeCommand implements Callable<Integer> {
     private Integer tell(Survey survey, Address address, NodeReport primary, boolean added) {
         Screen screen = options.screen();
         NodeReport now = Survey.of(List.of(address), options.access()).reports().getFirst();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", true);
-        facts.put("added", added);
-        facts.put("node", NodeFacts.of(now));
-        screen.print(facts);
+        screen.print(ImmutableMap.of("ok", true, "added", added, "node", NodeFacts.of(now)));
         screen.say(screen.good(address + (added ? " is a member now" : " is a member already"))
                 + (primary == null ? "" : ", a replica of " + primary.address()) + "; its id is " + now.id());
         new ClusterPromise(survey).weakness(now).ifPresent(weakness -> screen.warn("The promise falls short: " + weakness));

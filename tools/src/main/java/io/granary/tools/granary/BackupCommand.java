@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.shared.SavedState;
 import io.granary.node.system.Clock;
@@ -18,7 +19,6 @@ import io.granary.tools.move.MoveStyle;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,19 +123,15 @@ final class BackupCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private static Map<String, Object> facts(Path folder, Iterable<Backup.Saved> saved) {
-        List<Map<String, Object>> files = new ArrayList<>();
-        for (Backup.Saved each : saved) {
-            Map<String, Object> file = new LinkedHashMap<>();
-            file.put("address", each.primary().address().toString());
-            file.put("id", each.primary().id());
-            file.put("file", each.file().getFileName().toString());
-            file.put("bytes", each.bytes());
-            files.add(file);
-        }
+    private static Map<String, Object> facts(Path folder, List<Backup.Saved> saved) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("folder", folder.toString());
-        facts.put("files", files);
+        facts.put("files", saved.stream().map(BackupCommand::facts).toList());
         return facts;
+    }
+
+    private static Map<String, Object> facts(Backup.Saved saved) {
+        return ImmutableMap.of("address", saved.primary().address().toString(), "id", saved.primary().id(),
+                "file", saved.file().getFileName().toString(), "bytes", saved.bytes());
     }
 }

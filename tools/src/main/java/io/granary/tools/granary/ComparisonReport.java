@@ -1,11 +1,10 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.SlotSet;
 import io.granary.tools.compare.Comparison;
 import io.granary.tools.compare.NamedKeys;
 import io.granary.tools.compare.Plan.Gap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -65,41 +64,34 @@ record ComparisonReport(Comparison comparison, String sides) {
     }
 
     private Map<String, Object> facts(boolean complete) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", complete && comparison.differing().slots().isEmpty());
-        facts.put("complete", complete);
-        facts.put("keys", comparison.keys());
-        facts.put("differing", facts(comparison.differing()));
-        facts.put("undecided", facts(comparison.undecided()));
-        facts.put("gaps", comparison.gaps().stream().map(ComparisonReport::facts).toList());
-        facts.put("withoutReplica", comparison.plan().withoutReplica().toString());
-        return facts;
+        return ImmutableMap.of(
+                "ok", complete && comparison.differing().slots().isEmpty(),
+                "complete", complete,
+                "keys", comparison.keys(),
+                "differing", facts(comparison.differing()),
+                "undecided", facts(comparison.undecided()),
+                "gaps", comparison.gaps().stream().map(ComparisonReport::facts).toList(),
+                "withoutReplica", comparison.plan().withoutReplica().toString());
     }
 
     private static Map<String, Object> facts(Gap gap) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("slots", gap.slots().toString());
-        facts.put("reason", gap.reason());
-        return facts;
+        return ImmutableMap.of("slots", gap.slots().toString(), "reason", gap.reason());
     }
 
     private static Map<String, Object> facts(NamedKeys keys) {
-        List<Map<String, Object>> entries = keys.entries().stream().map(ComparisonReport::facts).toList();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("keys", entries);
-        facts.put("more", keys.hasMore());
-        facts.put("slots", keys.slots().toString());
-        return facts;
+        return ImmutableMap.of(
+                "keys", keys.entries().stream().map(ComparisonReport::facts).toList(),
+                "more", keys.hasMore(),
+                "slots", keys.slots().toString());
     }
 
     private static Map<String, Object> facts(NamedKeys.Entry entry) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("key", entry.key().escaped());
-        facts.put("database", entry.key().place());
-        facts.put("slot", entry.key().slot());
-        facts.put("kind", entry.verdict().text());
-        facts.put("source", entry.source().toString());
-        facts.put("copy", entry.copy().toString());
-        return facts;
+        return ImmutableMap.of(
+                "key", entry.key().escaped(),
+                "database", entry.key().place(),
+                "slot", entry.key().slot(),
+                "kind", entry.verdict().text(),
+                "source", entry.source().toString(),
+                "copy", entry.copy().toString());
     }
 }

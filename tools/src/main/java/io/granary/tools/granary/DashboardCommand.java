@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Address;
 import io.granary.tools.dashboard.Dashboard;
 import io.granary.tools.dashboard.Verbs;
@@ -54,10 +55,7 @@ final class DashboardCommand implements Callable<Integer> {
         try (Dashboard dashboard = open(host, place.port(), members())) {
             String page = "http://" + new Address(place.host(), dashboard.port()) + "/#";
             String url = page + dashboard.token();
-            Map<String, Object> facts = new LinkedHashMap<>();
-            facts.put("ok", true);
-            facts.put("url", url);
-            options.screen().print(facts);
+            options.screen().print(ImmutableMap.of("ok", true, "url", url));
             options.screen().say("The dashboard is at " + options.screen().strong(url) + " until Ctrl-C");
             if (!host.isLoopbackAddress()) {
                 options.screen().warn("granary: the token and all data cross the network unencrypted");

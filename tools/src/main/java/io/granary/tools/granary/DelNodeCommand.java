@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
@@ -9,7 +10,6 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -101,19 +101,10 @@ final class DelNodeCommand implements Callable<Integer> {
     private void tell(Survey survey, NodeReport leaver, Map<NodeReport, NodeReport> moved, boolean reset) {
         Screen screen = options.screen();
         List<Map<String, Object>> replicas = new ArrayList<>();
-        moved.forEach((replica, primary) -> {
-            Map<String, Object> each = new LinkedHashMap<>();
-            each.put("replica", replica.address().toString());
-            each.put("primary", primary.address().toString());
-            replicas.add(each);
-        });
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", true);
-        facts.put("address", leaver.address().toString());
-        facts.put("id", leaver.id());
-        facts.put("replicas", replicas);
-        facts.put("reset", reset);
-        screen.print(facts);
+        moved.forEach((replica, primary) ->
+                replicas.add(ImmutableMap.of("replica", replica.address().toString(), "primary", primary.address().toString())));
+        screen.print(ImmutableMap.of(
+                "ok", true, "address", leaver.address().toString(), "id", leaver.id(), "replicas", replicas, "reset", reset));
         screen.say(screen.good(leaver.address() + " is no member any more") + (reset ? "" : "; it does not answer: remove"
                 + " its nodes.conf before it is started again, or it will come back"));
         survey.reports().stream().filter(node -> !node.reachable() && !node.id().equals(leaver.id())).forEach(node ->

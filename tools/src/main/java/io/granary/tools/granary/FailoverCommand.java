@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.problem.ProblemCode;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
@@ -108,10 +109,7 @@ final class FailoverCommand implements Callable<Integer> {
             }
             Spreading.avoid(survey.answering().stream().filter(host::has).toList(), options.access());
         }
-        Map<String, Object> all = new LinkedHashMap<>();
-        all.put("ok", ok);
-        all.put("failovers", facts);
-        options.screen().print(all);
+        options.screen().print(ImmutableMap.of("ok", ok, "failovers", facts));
         return ok ? ExitCode.OK : ExitCode.FAILED;
     }
 

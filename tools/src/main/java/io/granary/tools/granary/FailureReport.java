@@ -1,9 +1,9 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -51,9 +51,6 @@ final class FailureReport implements IExecutionExceptionHandler, IParameterExcep
     }
 
     private static Map<String, Object> document(String problem) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", false);
-        facts.put("problem", problem);
-        return facts;
+        return ImmutableMap.of("ok", false, "problem", problem);
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
@@ -18,7 +19,6 @@ import io.granary.tools.cluster.SlotMove;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -262,20 +262,15 @@ final class FixCommand implements Callable<Integer> {
     }
 
     private Map<String, Object> facts(List<RepairStep> steps, Survey survey, boolean ok) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", ok);
-        facts.put("dryRun", dryRun);
-        facts.put("steps", steps.stream().map(FixCommand::facts).toList());
-        facts.put("failures", failures);
-        facts.put("problems", problems(survey).stream().map(CheckCommand::facts).toList());
-        return facts;
+        return ImmutableMap.of(
+                "ok", ok,
+                "dryRun", dryRun,
+                "steps", steps.stream().map(FixCommand::facts).toList(),
+                "failures", failures,
+                "problems", problems(survey).stream().map(CheckCommand::facts).toList());
     }
 
     private static Map<String, Object> facts(RepairStep step) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("kind", step.kind());
-        facts.put("slots", NodeFacts.ranges(step.slots()));
-        facts.put("text", step.text());
-        return facts;
+        return ImmutableMap.of("kind", step.kind(), "slots", NodeFacts.ranges(step.slots()), "text", step.text());
     }
 }

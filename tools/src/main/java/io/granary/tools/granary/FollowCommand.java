@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.tls.TlsClient;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -187,12 +188,7 @@ final class FollowCommand implements Callable<Integer> {
     }
 
     private static Map<String, Object> facts(Lack lack) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("kind", lack.kind().text());
-        facts.put("name", lack.name());
-        facts.put("uses", lack.uses());
-        facts.put("blocks", lack.blocks());
-        return facts;
+        return ImmutableMap.of("kind", lack.kind().text(), "name", lack.name(), "uses", lack.uses(), "blocks", lack.blocks());
     }
 
     private void tellChecked(List<Address> primaries, long examinedKeys, MemoryEstimate estimate) {

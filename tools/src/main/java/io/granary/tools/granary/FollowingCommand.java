@@ -1,11 +1,11 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.shared.SharedUsers;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.PairState;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -143,10 +143,7 @@ final class FollowingCommand implements Callable<Integer> {
                     + (discard ? " and delete the copied keys?" : "? To follow it again, the cluster has to be empty."));
             follower.stop(discard);
         }
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", true);
-        facts.put("source", state.source());
-        options.screen().print(facts);
+        options.screen().print(ImmutableMap.of("ok", true, "source", state.source()));
         options.screen().say("The cluster follows no server any more");
         return ExitCode.OK;
     }

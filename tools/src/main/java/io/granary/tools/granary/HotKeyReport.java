@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
@@ -8,7 +9,6 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,13 +40,14 @@ record HotKeyReport(HotKeys keys) {
     }
 
     List<Map<String, Object>> facts() {
-        return keys.keys().stream().limit(SHOWN).map(key -> {
-            Map<String, Object> facts = new LinkedHashMap<>();
-            facts.put("node", key.node().toString());
-            facts.put("key", new String(key.name(), StandardCharsets.UTF_8));
-            facts.put("core", key.time());
-            facts.put("bytesPerSecond", Math.round(key.bytesPerSecond()));
-            return facts;
-        }).toList();
+        return keys.keys().stream().limit(SHOWN).map(HotKeyReport::facts).toList();
+    }
+
+    private static Map<String, Object> facts(HotKeys.Key key) {
+        return ImmutableMap.of(
+                "node", key.node().toString(),
+                "key", new String(key.name(), StandardCharsets.UTF_8),
+                "core", key.time(),
+                "bytesPerSecond", Math.round(key.bytesPerSecond()));
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.Slot;
 import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
@@ -15,9 +16,7 @@ import io.granary.tools.importing.Importing;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
@@ -141,15 +140,14 @@ final class ImportCommand implements Callable<Integer> {
 
     private void tell(Address source, long keys, List<String> libraries, List<String> indexes, long refused, boolean kept) {
         Screen screen = options.screen();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", refused == 0 && kept);
-        facts.put("from", source.toString());
-        facts.put("keys", keys);
-        facts.put("copied", copy);
-        facts.put("refused", refused);
-        facts.put("libraries", libraries);
-        facts.put("indexes", indexes);
-        screen.print(facts);
+        screen.print(ImmutableMap.of(
+                "ok", refused == 0 && kept,
+                "from", source.toString(),
+                "keys", keys,
+                "copied", copy,
+                "refused", refused,
+                "libraries", libraries,
+                "indexes", indexes));
         screen.say(screen.good(Table.counted(keys, "key", "keys")) + (copy ? " copied from " : " moved from ") + source);
         if (!libraries.isEmpty()) {
             screen.say("libraries of functions copied: " + String.join(" ", libraries));

@@ -1,13 +1,12 @@
 package io.granary.tools.granary;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.PairState;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /** {@code granary take-over --lost}: states what a site lacks, asks, and lets it accept writes without the help of the other site. */
 final class LostTakeOver {
@@ -82,14 +81,13 @@ final class LostTakeOver {
 
     private void tell(PairState pair, JsonNode result) {
         Screen screen = options.screen();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", true);
-        facts.put("source", pair.other());
-        facts.put("epoch", result.path("epoch").asLong());
-        facts.put("completeUpTo", result.path("completeUpTo").asLong());
-        facts.put("incompleteSlots", slots(result));
-        facts.put("standbyLacks", pair.standbyLacks());
-        screen.print(facts);
+        screen.print(ImmutableMap.of(
+                "ok", true,
+                "source", pair.other(),
+                "epoch", result.path("epoch").asLong(),
+                "completeUpTo", result.path("completeUpTo").asLong(),
+                "incompleteSlots", slots(result),
+                "standbyLacks", pair.standbyLacks()));
         long completeMs = result.path("completeUpTo").asLong();
         screen.say(screen.good("This site has taken over from " + pair.other())
                 + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.OpenSlot;
@@ -60,19 +61,11 @@ final class NodeFacts {
     }
 
     private static Map<String, Object> of(StandaloneReport server) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("port", server.port());
-        facts.put("served", server.served());
-        facts.put("keys", server.keys());
-        return facts;
+        return ImmutableMap.of("port", server.port(), "served", server.served(), "keys", server.keys());
     }
 
     private static Map<String, Object> of(OpenSlot open) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("slot", open.slot());
-        facts.put("direction", open.importing() ? "importing" : "migrating");
-        facts.put("peer", open.peerId());
-        return facts;
+        return ImmutableMap.of("slot", open.slot(), "direction", open.importing() ? "importing" : "migrating", "peer", open.peerId());
     }
 
     /** Pairs of first and last slot. */

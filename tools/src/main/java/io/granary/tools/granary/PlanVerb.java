@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.ClusterUnhealthy;
@@ -220,10 +221,6 @@ final class PlanVerb {
         }
         screen.say(String.format(Locale.ROOT, "%s: %,d slots with %,d keys in %.1f s", screen.good("Moved"),
                 plan.slotCount(), run.progress().keys(), seconds));
-        Map<String, Object> done = new LinkedHashMap<>();
-        done.put("slots", plan.slotCount());
-        done.put("keys", run.progress().keys());
-        done.put("seconds", Math.round(seconds * 1000) / 1000.0);
-        return done;
+        return ImmutableMap.of("slots", plan.slotCount(), "keys", run.progress().keys(), "seconds", Math.round(seconds * 1000) / 1000.0);
     }
 }

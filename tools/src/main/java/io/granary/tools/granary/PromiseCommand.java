@@ -1,13 +1,12 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.config.Promise;
 import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,10 +48,7 @@ final class PromiseCommand implements Callable<Integer> {
         }
         screen.say(promise);
         promise.shortfalls().stream().skip(1).forEach(shortfall -> screen.say("  " + shortfall));
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", promise.isKept());
-        facts.put("promise", promise.facts());
-        screen.print(facts);
+        screen.print(ImmutableMap.of("ok", promise.isKept(), "promise", promise.facts()));
         return promise.isKept() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.shared.SavedState;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -27,9 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -239,15 +238,14 @@ final class RestoreCommand implements Callable<Integer> {
                         ? "; " + Table.grouped(restoration.expired()) + " had expired since" : ""));
         restoration.losses().forEach(screen::warn);
         tell(shared);
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("keys", restoration.keys());
-        facts.put("expired", restoration.expired());
-        facts.put("refused", restoration.refused());
-        facts.put("libraries", restoration.libraries());
-        facts.put("files", files);
-        facts.put("shared", shared.restored());
-        facts.put("kept", Stream.concat(shared.present().stream(), shared.logins().stream()).toList());
-        screen.print(facts);
+        screen.print(ImmutableMap.of(
+                "keys", restoration.keys(),
+                "expired", restoration.expired(),
+                "refused", restoration.refused(),
+                "libraries", restoration.libraries(),
+                "files", files,
+                "shared", shared.restored(),
+                "kept", Stream.concat(shared.present().stream(), shared.logins().stream()).toList()));
     }
 
     private void tell(SharedRestoration shared) {

@@ -1,10 +1,10 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.MigrationJob;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -29,12 +29,11 @@ record RunningMoves(Survey survey, List<MigrationJob> jobs) {
     }
 
     private static Map<String, Object> facts(MigrationJob job) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("name", job.name());
-        facts.put("source", job.sourceId());
-        facts.put("target", job.targetId());
-        facts.put("slots", NodeFacts.ranges(job.slots()));
-        facts.put("state", job.state());
-        return facts;
+        return ImmutableMap.of(
+                "name", job.name(),
+                "source", job.sourceId(),
+                "target", job.targetId(),
+                "slots", NodeFacts.ranges(job.slots()),
+                "state", job.state());
     }
 }

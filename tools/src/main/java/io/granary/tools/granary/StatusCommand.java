@@ -205,14 +205,20 @@ final class StatusCommand implements Callable<Integer> {
         return survey.reports().stream().anyMatch(NodeReport::reachable) ? "The cluster is not ok" : "The cluster is down";
     }
 
-    /** @param differences empty if the nodes share nothing */
-    private static Map<String, Object> facts(Survey survey, Optional<List<Difference>> differences) {
+    /** The first fields of the documents of {@code status} and {@code top}. */
+    static Map<String, Object> overview(Survey survey) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", survey.ok());
         facts.put("service", survey.service().text());
         if (survey.isCluster()) {
             facts.put("slots", survey.servedSlots());
         }
+        return facts;
+    }
+
+    /** @param differences empty if the nodes share nothing */
+    private static Map<String, Object> facts(Survey survey, Optional<List<Difference>> differences) {
+        Map<String, Object> facts = overview(survey);
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
         facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         ClusterPromise.of(survey).ifPresent(promise -> facts.put("promise", promise.facts()));

@@ -11,7 +11,6 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -155,13 +154,8 @@ final class TopCommand implements Callable<Integer> {
     }
 
     private static Map<String, Object> facts(Survey survey) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", survey.ok());
-        facts.put("service", survey.service().text());
-        if (survey.isCluster()) {
-            facts.put("slots", survey.servedSlots());
-        }
-        facts.put("nodes", NodeActivity.of(survey).stream().map(NodeActivity::facts).collect(Collectors.toList()));
+        Map<String, Object> facts = StatusCommand.overview(survey);
+        facts.put("nodes", NodeActivity.of(survey).stream().map(NodeActivity::facts).toList());
         return facts;
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Failover;
@@ -12,7 +13,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -151,13 +151,8 @@ final class UpgradeCommand implements Callable<Integer> {
         NodeReport any = survey.reports().getFirst();
         screen.say(screen.good("The upgrade is complete") + ": " + Table.counted(survey.reports().size(), "node runs", "nodes run") + " "
                 + any.build());
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", true);
-        facts.put("version", any.version());
-        facts.put("build", any.build());
-        facts.put("restarts", restarts);
-        facts.put("failovers", failovers);
-        screen.print(facts);
+        screen.print(ImmutableMap.of(
+                "ok", true, "version", any.version(), "build", any.build(), "restarts", restarts, "failovers", failovers));
     }
 
     /** Tells of each step when it is done. */
@@ -173,14 +168,13 @@ final class UpgradeCommand implements Callable<Integer> {
         public void restarted(NodeReport before, NodeReport after, double seconds) {
             options.screen().say(
                     String.format(Locale.ROOT, "%s runs %s, and is in sync after %.1f s", after.address(), after.build(), seconds));
-            Map<String, Object> facts = new LinkedHashMap<>();
-            facts.put("node", after.address().toString());
-            facts.put("formerVersion", before.version());
-            facts.put("version", after.version());
-            facts.put("formerBuild", before.build());
-            facts.put("build", after.build());
-            facts.put("seconds", seconds);
-            restarts.add(facts);
+            restarts.add(ImmutableMap.of(
+                    "node", after.address().toString(),
+                    "formerVersion", before.version(),
+                    "version", after.version(),
+                    "formerBuild", before.build(),
+                    "build", after.build(),
+                    "seconds", seconds));
         }
 
         @Override

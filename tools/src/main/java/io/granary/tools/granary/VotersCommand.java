@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.NodeReport;
@@ -7,9 +8,7 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.VoterSwitch;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,11 +61,7 @@ final class VotersCommand implements Callable<Integer> {
         } else if (owners && voters.nodes().size() < ClusterVoters.USUAL) {
             screen.warn("With fewer than three shards, no replica takes over by itself now");
         }
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", ok);
-        facts.put("voters", voters.facts());
-        facts.put("warnings", warnings.stream().map(CheckCommand::facts).toList());
-        screen.print(facts);
+        screen.print(ImmutableMap.of("ok", ok, "voters", voters.facts(), "warnings", warnings.stream().map(CheckCommand::facts).toList()));
         return ok ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 

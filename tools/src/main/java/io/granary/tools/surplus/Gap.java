@@ -1,8 +1,8 @@
 package io.granary.tools.surplus;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.SlotSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -27,10 +27,6 @@ public record Gap(SlotSet slots, boolean lost, String reason) {
 
     /** The same for programs. */
     public Map<String, Object> facts() {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("slots", slots.toString());
-        facts.put("lost", lost);
-        facts.put("reason", reason);
-        return facts;
+        return ImmutableMap.of("slots", slots.toString(), "lost", lost, "reason", reason);
     }
 }

@@ -1,8 +1,8 @@
 package io.granary.tools.surplus;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.SlotSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -21,13 +21,6 @@ record SavedLog(String file, long bytes, String primary, String id, int database
     }
 
     Map<String, Object> facts() {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("file", file);
-        facts.put("bytes", bytes);
-        facts.put("primary", primary);
-        facts.put("id", id);
-        facts.put("database", database);
-        facts.put("slots", slots.toString());
-        return facts;
+        return ImmutableMap.of("file", file, "bytes", bytes, "primary", primary, "id", id, "database", database, "slots", slots.toString());
     }
 }

@@ -1,6 +1,7 @@
 package io.granary.tools.surplus;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.ImmutableMap;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
@@ -58,11 +59,7 @@ public final class Surplus {
 
         /** The same for programs. */
         public Map<String, Object> facts() {
-            Map<String, Object> facts = new LinkedHashMap<>();
-            facts.put("changed", changed);
-            facts.put("deleted", deleted);
-            facts.put("gaps", gaps.stream().map(Gap::facts).toList());
-            return facts;
+            return ImmutableMap.of("changed", changed, "deleted", deleted, "gaps", gaps.stream().map(Gap::facts).toList());
         }
     }
 
