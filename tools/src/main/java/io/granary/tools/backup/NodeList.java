@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -90,9 +89,7 @@ final class NodeList {
 
     /** The IDs of all nodes. */
     Set<String> ids() {
-        Set<String> ids = new HashSet<>();
-        entries.forEach(node -> ids.add(node.path("name").asText()));
-        return ids;
+        return entries.valueStream().map(node -> node.path("name").asText()).collect(Collectors.toSet());
     }
 
     List<Primary> primaries() {
@@ -108,13 +105,8 @@ final class NodeList {
     }
 
     private SlotSet ownedByOthers(JsonNode node) {
-        SlotSet others = SlotSet.EMPTY;
-        for (JsonNode other : entries) {
-            if (other != node) {
-                others = others.plus(slots(other));
-            }
-        }
-        return others.minus(slots(node));
+        return entries.valueStream().filter(other -> other != node).map(NodeList::slots).reduce(SlotSet.EMPTY, SlotSet::plus)
+                .minus(slots(node));
     }
 
     private static SlotSet importing(JsonNode node) {

@@ -34,10 +34,7 @@ public final class RestoreMark {
     public boolean isSet() {
         try {
             JsonNode content = JsonFile.read(file);
-            boolean known = false;
-            for (JsonNode node : content.path("nodes")) {
-                known |= nodes.contains(node.asText());
-            }
+            boolean known = content.path("nodes").valueStream().map(JsonNode::asText).anyMatch(nodes::contains);
             return known && content.path("task").asText().equals(task);
         } catch (IOException _) {
             return false;

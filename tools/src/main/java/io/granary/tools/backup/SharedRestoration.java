@@ -12,7 +12,6 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ShownName;
 import io.granary.tools.cluster.Survey;
@@ -77,7 +76,7 @@ public final class SharedRestoration {
             return;
         }
         try (Connection connection = Connection.open(node, access)) {
-            Set<String> parts = Set.of(value(connection, "cluster-shared").split(" "));
+            Set<String> parts = Set.of(connection.setting("cluster-shared").split(" "));
             if (parts.contains("users")) {
                 restoreUsers(connection, known, access);
             } else if (hasUsers()) {
@@ -190,7 +189,7 @@ public final class SharedRestoration {
         Set<String> logins = new HashSet<>();
         logins.add(access.user() == null ? Users.DEFAULT
                 : new String(access.user().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
-        String nodes = value(connection, "masteruser");
+        String nodes = connection.setting("masteruser");
         logins.add(nodes.isEmpty() ? Users.DEFAULT : nodes);
         return logins;
     }
@@ -198,7 +197,7 @@ public final class SharedRestoration {
     private void restoreSettings(Connection connection, SavedState known) throws IOException {
         for (Map.Entry<String, String> setting : saved.settings().entrySet()) {
             String name = setting.getKey();
-            String value = value(connection, name);
+            String value = connection.setting(name);
             if (value.equals(setting.getValue())) {
                 continue;
             }
@@ -210,10 +209,6 @@ public final class SharedRestoration {
                         List.of("CONFIG", "SET", name, bytes(SharedValue.change(name, value, setting.getValue()))));
             }
         }
-    }
-
-    private static String value(Connection connection, String setting) throws IOException {
-        return Replies.setting(connection.call("CONFIG", "GET", setting));
     }
 
     private void change(Connection connection, String item, List<Object> command) throws IOException {

@@ -1,7 +1,6 @@
 package io.granary.tools.client;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.RequestWriter;
 import java.io.BufferedOutputStream;
@@ -98,8 +97,8 @@ public final class Connection implements AutoCloseable {
     /** The longest argument that the node accepts: {@code proto-max-bulk-len}. Redis's default if the user may not ask. */
     public long argumentBytesMax() throws IOException {
         try {
-            List<Frame> setting = call("CONFIG", "GET", "proto-max-bulk-len").items();
-            return setting.size() < 2 ? ARGUMENT_BYTES_MAX : Long.parseLong(setting.getLast().text());
+            String limit = setting("proto-max-bulk-len");
+            return limit.isEmpty() ? ARGUMENT_BYTES_MAX : Long.parseLong(limit);
         } catch (ErrorReply _) {
             return ARGUMENT_BYTES_MAX;
         }
@@ -131,13 +130,8 @@ public final class Connection implements AutoCloseable {
 
     /** Sends a command without waiting for its reply. {@code byte[]} and {@link MemorySegment} arguments are sent unchanged. */
     public void send(Object... command) throws IOException {
-        write(command);
+        queue(command);
         out.flush();
-    }
-
-    /** Adds a command to those that {@link #answers} sends. */
-    public void queue(Object... command) throws IOException {
-        write(command);
     }
 
     /** Sends the commands that were queued, and returns the next replies, of which some may be errors. */
@@ -150,8 +144,11 @@ public final class Connection implements AutoCloseable {
         return replies;
     }
 
-    /** Writes one argument at a time, because the whole command may be larger than the heap. */
-    private void write(Object[] command) throws IOException {
+    /**
+     * Adds a command to those that {@link #answers} sends. It writes one argument at a time, because the whole command may be larger than
+     * the heap.
+     */
+    public void queue(Object... command) throws IOException {
         writer.begin(command.length);
         for (Object word : command) {
             switch (word) {
@@ -170,18 +167,14 @@ public final class Connection implements AutoCloseable {
     /** Sends commands in one piece and returns all their replies, of which some may be errors. */
     public List<Frame> callAll(List<Object[]> commands) throws IOException {
         for (Object[] command : commands) {
-            write(command);
+            queue(command);
         }
         return answers(commands.size());
     }
 
     /** Returns the next reply, in the order in which commands were sent; an error becomes an {@link ErrorReply}. */
     public Frame receive() throws IOException {
-        Frame reply = next();
-        if (reply instanceof ErrorFrame(String message)) {
-            throw new ErrorReply(message);
-        }
-        return reply;
+        return ErrorReply.check(next());
     }
 
     private Frame next() throws IOException {
@@ -200,6 +193,11 @@ public final class Connection implements AutoCloseable {
     /** As {@link #call}, for a command that answers with a status, text or number. */
     public String text(Object... words) throws IOException {
         return call(words).text();
+    }
+
+    /** The value of a directive, as {@link Replies#setting} reads it. */
+    public String setting(String name) throws IOException {
+        return Replies.setting(call("CONFIG", "GET", name));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.granary.tools.client;
 
+import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,14 @@ public final class ErrorReply extends IOException {
 
     public ErrorReply(String text) {
         super(text);
+    }
+
+    /** Returns a reply, or throws it if it is an error. */
+    public static Frame check(Frame reply) throws ErrorReply {
+        if (reply instanceof ErrorFrame(String message)) {
+            throw new ErrorReply(message);
+        }
+        return reply;
     }
 
     /** The text of the node, never null. */

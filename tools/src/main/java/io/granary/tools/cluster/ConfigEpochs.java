@@ -1,6 +1,5 @@
 package io.granary.tools.cluster;
 
-import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
@@ -72,7 +71,6 @@ public final class ConfigEpochs {
     }
 
     private static InfoText clusterInfo(Databases.Node node) throws IOException {
-        Frame reply = node.callAll(List.<Object[]>of(new Object[] {"CLUSTER", "INFO"})).getFirst();
-        return InfoText.parse(reply.text());
+        return InfoText.parse(node.ask("CLUSTER", "INFO").text());
     }
 }

@@ -1,7 +1,6 @@
 package io.granary.tools.cluster;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,6 +23,11 @@ public final class Databases {
     /** Sends commands to a node over one connection, in one piece, and returns all replies. */
     public interface Node {
         List<Frame> callAll(List<Object[]> commands) throws IOException;
+
+        /** Returns the reply to one command, which may be an error. */
+        default Frame ask(Object... command) throws IOException {
+            return callAll(List.<Object[]>of(command)).getFirst();
+        }
     }
 
     /** The databases in which a node has keys, by its answer to INFO. */
@@ -40,7 +44,7 @@ public final class Databases {
 
     /** The databases in which a node has keys now. */
     public static List<Integer> withKeys(Node node) throws IOException {
-        return withKeys(InfoText.parse(answer(node.callAll(List.<Object[]>of(new Object[] {"INFO", "keyspace"})).getFirst())));
+        return withKeys(InfoText.parse(ErrorReply.check(node.ask("INFO", "keyspace")).text()));
     }
 
     /**
@@ -57,7 +61,7 @@ public final class Databases {
         return withKeys(info).stream().mapToLong(database -> keys(info, database)).sum();
     }
 
-    static long keys(InfoText info, int database) {
+    public static long keys(InfoText info, int database) {
         Matcher matcher = KEYS.matcher(info.text("db" + database));
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
@@ -72,7 +76,7 @@ public final class Databases {
         all.addAll(commands);
         all.add(new Object[] {"SELECT", 0});
         List<Frame> replies = node.callAll(all);
-        answer(replies.getFirst());
+        ErrorReply.check(replies.getFirst());
         return replies.subList(1, replies.size() - 1);
     }
 
@@ -87,12 +91,5 @@ public final class Databases {
                         + "); Valkey 9 and later has as many as cluster-databases says", refused);
             }
         }
-    }
-
-    private static String answer(Frame reply) throws ErrorReply {
-        if (reply instanceof ErrorFrame(String message)) {
-            throw new ErrorReply(message);
-        }
-        return reply.text();
     }
 }

@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -36,9 +35,6 @@ public record Difference(String item, List<Address> nodes) {
     private static final String DIRECTIVE = "cluster-shared";
     private static final String SETTING = "setting ";
 
-    /** The replies of one node: for each item its content. */
-    private record Contents(Address address, Map<String, String> items) {}
-
     /**
      * Compares the nodes of a cluster that answered. The result is empty if they share nothing.
      *
@@ -53,8 +49,7 @@ public record Difference(String item, List<Address> nodes) {
         if (parts.isEmpty()) {
             return Optional.empty();
         }
-        Map<Address, Contents> contents = ask(members, address -> contents(address, parts, access));
-        return Optional.of(compare(contents.values().stream().toList()));
+        return Optional.of(compare(ask(members, address -> contents(address, parts, access))));
     }
 
     /** Whether the nodes differ in the directive that says what they share. */
@@ -91,13 +86,14 @@ public record Difference(String item, List<Address> nodes) {
 
     private static String shared(Address address, Access access) throws IOException {
         try (Connection connection = Connection.open(address, access)) {
-            return Replies.setting(connection.call("CONFIG", "GET", DIRECTIVE));
+            return connection.setting(DIRECTIVE);
         } catch (ErrorReply _) {
             return "";
         }
     }
 
-    private static Contents contents(Address address, SortedSet<String> parts, Access access) throws IOException {
+    /** The content of each item at one node. */
+    private static Map<String, String> contents(Address address, SortedSet<String> parts, Access access) throws IOException {
         Map<String, String> items = new TreeMap<>();
         try (Connection connection = Connection.open(address, access)) {
             if (parts.contains("users")) {
@@ -118,7 +114,7 @@ public record Difference(String item, List<Address> nodes) {
                 }
             });
         }
-        return new Contents(address, items);
+        return items;
     }
 
     private static String text(Map<String, Frame> fields, String name) {
@@ -126,21 +122,24 @@ public record Difference(String item, List<Address> nodes) {
         return value == null ? "" : value.text();
     }
 
-    private static List<Difference> compare(List<Contents> nodes) {
-        SortedSet<String> names = nodes.stream().flatMap(node -> node.items().keySet().stream())
+    private static List<Difference> compare(Map<Address, Map<String, String>> nodes) {
+        SortedSet<String> names = nodes.values().stream().flatMap(items -> items.keySet().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
         List<Difference> differences = new ArrayList<>();
         for (String name : names) {
             SortedMap<String, List<Address>> byContent = new TreeMap<>();
             // an older release cannot have a newer directive
             boolean optional = name.startsWith(SETTING) && !name.equals(SETTING + DIRECTIVE);
-            List<Contents> compared = nodes.stream().filter(node -> !optional || node.items().containsKey(name)).toList();
-            compared.forEach(node -> byContent.computeIfAbsent(
-                    Objects.requireNonNullElse(node.items().get(name), ""), _ -> new ArrayList<>()).add(node.address()));
+            List<Address> compared = new ArrayList<>();
+            nodes.forEach((node, items) -> {
+                if (!optional || items.containsKey(name)) {
+                    compared.add(node);
+                    byContent.computeIfAbsent(items.getOrDefault(name, ""), _ -> new ArrayList<>()).add(node);
+                }
+            });
             if (byContent.size() > 1) {
                 List<Address> most = byContent.values().stream().max(Comparator.comparingInt(List::size)).orElseThrow();
-                differences.add(new Difference(ShownName.of(name), compared.stream().map(Contents::address)
-                        .filter(address -> !most.contains(address)).toList()));
+                differences.add(new Difference(ShownName.of(name), compared.stream().filter(node -> !most.contains(node)).toList()));
             }
         }
         return differences;

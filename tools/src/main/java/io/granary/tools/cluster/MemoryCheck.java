@@ -105,7 +105,7 @@ public final class MemoryCheck {
 
     private void readGroups(Address target) throws IOException {
         try (Connection connection = Connection.open(target, access)) {
-            groups.put(target, MemoryGroupList.of(Replies.setting(connection.call("CONFIG", "GET", "memory-group"))));
+            groups.put(target, MemoryGroupList.of(connection.setting("memory-group")));
         } catch (ErrorReply _) {
             // without CONFIG, the group of a key is unknown, and only the evictions show a full group
         }

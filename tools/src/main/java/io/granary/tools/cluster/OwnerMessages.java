@@ -3,7 +3,6 @@ package io.granary.tools.cluster;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -37,7 +36,7 @@ public final class OwnerMessages {
     public static void await(NodeReport node, Databases.Node toNode, NodeReport owner, Collection<Integer> slots) throws IOException {
         if (areNeededBy(node)) {
             Deadline.inSeconds(PATIENCE_SECONDS).await(() -> {
-                String known = toNode.callAll(List.<Object[]>of(new Object[] {"CLUSTER", "NODES"})).getFirst().text();
+                String known = toNode.ask("CLUSTER", "NODES").text();
                 return NodeEntry.parseAll(known).stream().filter(entry -> entry.id().equals(owner.id()))
                         .anyMatch(entry -> containsAll(SlotSet.of(entry.slots()), slots));
             });

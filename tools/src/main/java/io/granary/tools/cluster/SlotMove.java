@@ -96,11 +96,7 @@ public final class SlotMove {
 
     /** Runs one command in a database and returns its reply. Throws an error reply as an exception. */
     private Frame call(NodeReport node, int database, Object... words) throws IOException {
-        Frame reply = Databases.callAllIn(database, at(node), List.<Object[]>of(words)).getFirst();
-        if (reply instanceof ErrorFrame(String message)) {
-            throw new ErrorReply(message);
-        }
-        return reply;
+        return ErrorReply.check(Databases.callAllIn(database, at(node), List.<Object[]>of(words)).getFirst());
     }
 
     private List<Frame> keysIn(int slot, int database, NodeReport node, Set<String> except) throws IOException {

@@ -1,7 +1,6 @@
 package io.granary.tools.cluster;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -54,7 +53,8 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
 
     private static long at(Address address, SlotSet moved, Access access) throws IOException {
         NodeReport node = NodeReport.of(address, access);
-        return node.reachable() && node.isPrimary() ? Arrays.stream(counts(node, moved.minus(node.slots()), access)).asLongStream().sum() : 0;
+        return node.reachable() && node.isPrimary()
+                ? Arrays.stream(counts(node, moved.minus(node.slots()), access)).asLongStream().sum() : 0;
     }
 
     /**
@@ -85,10 +85,7 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
         }
         List<Frame> replies = Databases.callAllIn(database, connection::callAll, questions);
         for (int i = 0; i < replies.size(); i++) {
-            if (replies.get(i) instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            }
-            counts[slots.get(i)] += Integer.parseInt(replies.get(i).text());
+            counts[slots.get(i)] += Integer.parseInt(ErrorReply.check(replies.get(i)).text());
         }
     }
 

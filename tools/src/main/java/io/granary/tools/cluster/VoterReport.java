@@ -1,7 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.resp.Frame;
-import java.util.HashMap;
+import io.granary.tools.client.Replies;
 import java.util.List;
 import java.util.Map;
 
@@ -13,10 +13,7 @@ import java.util.Map;
 public record VoterReport(long version, List<List<String>> lists) {
 
     static VoterReport parse(Frame reply) {
-        Map<String, Frame> fields = new HashMap<>();
-        for (int i = 0; i + 1 < reply.items().size(); i += 2) {
-            fields.put(reply.items().get(i).text(), reply.items().get(i + 1));
-        }
+        Map<String, Frame> fields = Replies.map(reply);
         if (fields.get("version") instanceof Frame.IntegerFrame(long version) && fields.get("voters") instanceof Frame.Array voters
                 && fields.get("next") instanceof Frame.Array next) {
             return new VoterReport(version, next.items().isEmpty() ? List.of(ids(voters)) : List.of(ids(voters), ids(next)));

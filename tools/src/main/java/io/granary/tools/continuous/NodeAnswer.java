@@ -1,7 +1,6 @@
 package io.granary.tools.continuous;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -36,9 +35,7 @@ record NodeAnswer(
     static NodeAnswer ask(Address address, Connection connection) throws IOException {
         List<Frame> replies = connection.callAll(QUESTIONS);
         for (Frame reply : replies) {
-            if (reply instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            }
+            ErrorReply.check(reply);
         }
         boolean ready = InfoText.parse(replies.get(0).text()).text("cluster_state").equals("ok")
                 && InfoText.parse(replies.get(1).text()).text("loading").equals("0");

@@ -130,9 +130,7 @@ final class KeySearch implements Route {
 
     /** The keys with their types. A key that was deleted meanwhile is left out. */
     private static List<Key> withTypes(Connection connection, Map<String, byte[]> names, int database) throws IOException {
-        List<Object[]> questions = new ArrayList<>();
-        names.values().forEach(name -> questions.add(new Object[] {"TYPE", name}));
-        List<Frame> types = questions.isEmpty() ? List.of() : connection.callAll(questions);
+        List<Frame> types = connection.callAll(names.values().stream().map(name -> new Object[] {"TYPE", name}).toList());
         List<Key> keys = new ArrayList<>();
         int next = 0;
         for (Map.Entry<String, byte[]> name : names.entrySet()) {

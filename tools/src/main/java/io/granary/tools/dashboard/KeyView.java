@@ -1,7 +1,6 @@
 package io.granary.tools.dashboard;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
@@ -45,10 +44,7 @@ final class KeyView implements Route {
             }
             List<Frame> about = connection.callAll(List.of(new Object[] {"TYPE", key}, new Object[] {"PTTL", key},
                     new Object[] {"MEMORY", "USAGE", key}, new Object[] {"OBJECT", "ENCODING", key}));
-            if (about.getFirst() instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            }
-            String type = about.getFirst().text();
+            String type = ErrorReply.check(about.getFirst()).text();
             if (type.equals("none")) {
                 throw new IOException("the key has expired, or was deleted");
             }

@@ -150,7 +150,7 @@ final class Sizes {
             questions.add(new Object[] {"TYPE", name});
             questions.add(new Object[] {"MEMORY", "USAGE", name});
         }
-        List<Frame> replies = questions.isEmpty() ? List.of() : connection.callAll(questions);
+        List<Frame> replies = connection.callAll(questions);
         for (int i = 0; i < keys.size(); i++) {
             if (replies.get(2 * i + 1) instanceof IntegerFrame(long bytes)) {
                 now.add(new Large(KeySearch.encoded(keys.get(i)), ReadableText.of(keys.get(i)), replies.get(2 * i).text(),

@@ -161,9 +161,8 @@ final class ValueReader {
         long count = count(length);
         byte[] start = after.isEmpty() ? new byte[] {'-'} : after.getBytes(StandardCharsets.ISO_8859_1);
         List<Frame> elements = connection.call("VRANGE", key, start, "+", count).items();
-        List<Object[]> questions = new ArrayList<>();
-        elements.forEach(element -> questions.add(new Object[] {"VGETATTR", key, ((Frame.Bulk) element).bytes()}));
-        List<Frame> attributes = questions.isEmpty() ? List.of() : connection.callAll(questions);
+        List<Frame> attributes = connection.callAll(
+                elements.stream().map(element -> new Object[] {"VGETATTR", key, ((Frame.Bulk) element).bytes()}).toList());
         List<List<String>> rows = new ArrayList<>();
         for (int i = 0; i < elements.size(); i++) {
             rows.add(List.of(shown(elements.get(i)), attributes.get(i) instanceof Frame.Bulk json ? shown(json) : ""));
@@ -178,9 +177,8 @@ final class ValueReader {
         List<Frame> reply = connection.call("PHPATHSCAN", key, after.isEmpty() ? BEGIN : after, "COUNT", Math.max(1, fitting(length)))
                 .items();
         List<Frame> paths = reply.get(1).items();
-        List<Object[]> questions = new ArrayList<>();
-        paths.forEach(path -> questions.add(new Object[] {"PHSCAN", key, ((Frame.Bulk) path).bytes(), BEGIN, "COUNT", FIELDS_SHOWN}));
-        List<Frame> fields = questions.isEmpty() ? List.of() : connection.callAll(questions);
+        List<Frame> fields = connection.callAll(paths.stream()
+                .map(path -> new Object[] {"PHSCAN", key, ((Frame.Bulk) path).bytes(), BEGIN, "COUNT", FIELDS_SHOWN}).toList());
         List<List<String>> rows = new ArrayList<>();
         for (int i = 0; i < paths.size(); i++) {
             List<Frame> found = fields.get(i).items();

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param source the server that was named when the cluster began to follow; empty if the cluster follows none
  * @param phase {@code none}, {@code connecting}, {@code copying}, {@code following}, {@code stopped} while no node has a link to the
  *        source, or {@code ended} after a take-over
- * @param tls whether the nodes encrypt their connections to the source
  * @param links one for each primary of the source
  * @param document the whole reply, for programs
  */
-public record FollowState(String source, String phase, boolean tls, String user, List<Link> links, JsonNode document) {
+public record FollowState(String source, String phase, List<Link> links, JsonNode document) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -51,8 +49,7 @@ public record FollowState(String source, String phase, boolean tls, String user,
                     each.path("phase").asText(""), number(each, "keys"), number(each, "keysTotal"), number(each, "lagMs"),
                     each.path("problem").asText("")));
         }
-        return new FollowState(document.path("source").asText(""), document.path("phase").asText("none"), document.path("tls").asBoolean(),
-                document.path("user").asText(""), links, document);
+        return new FollowState(document.path("source").asText(""), document.path("phase").asText("none"), links, document);
     }
 
     private static long number(JsonNode link, String field) {
@@ -121,22 +118,13 @@ public record FollowState(String source, String phase, boolean tls, String user,
     }
 
     private List<String> sourcesWith(String flag) {
-        List<String> sources = new ArrayList<>();
-        for (JsonNode link : document.path("links")) {
-            if (link.path(flag).asBoolean()) {
-                sources.add(link.path("source").asText());
-            }
-        }
-        return sources;
+        return document.path("links").valueStream().filter(link -> link.path(flag).asBoolean())
+                .map(link -> link.path("source").asText()).toList();
     }
 
     /** The bytes of snapshots that have arrived. */
     public long bytes() {
-        long bytes = 0;
-        for (JsonNode link : document.path("links")) {
-            bytes += link.path("bytes").asLong();
-        }
-        return bytes;
+        return document.path("links").valueStream().mapToLong(link -> link.path("bytes").asLong()).sum();
     }
 
     /** The keys copied so far. */
@@ -146,11 +134,7 @@ public record FollowState(String source, String phase, boolean tls, String user,
 
     /** The share of the snapshot that was copied, from 0 to 1. */
     public double share() {
-        long keysTotal = links.stream().mapToLong(Link::keysTotal).min().orElse(-1) < 0 ? 0 : sum(Link::keysTotal);
+        long keysTotal = links.stream().anyMatch(link -> link.keysTotal() < 0) ? 0 : links.stream().mapToLong(Link::keysTotal).sum();
         return keysTotal == 0 ? 0 : Math.min(1, (double) keys() / keysTotal);
-    }
-
-    private long sum(ToLongFunction<Link> field) {
-        return links.stream().mapToLong(link -> Math.max(0, field.applyAsLong(link))).sum();
     }
 }

@@ -55,15 +55,20 @@ public final class Follower implements AutoCloseable {
         return Objects.requireNonNull(connections.get(node)).call(node, words);
     }
 
+    /** Calls the first node over a connection of its own, for a command that takes long. */
+    private Frame call(Access longTimeout, Object... words) throws IOException {
+        try (Links links = new Links(longTimeout)) {
+            return links.call(nodes.getFirst(), words);
+        }
+    }
+
     /**
      * Lets the cluster begin to copy and follow the source. Fails if it has keys.
      *
      * @param longTimeout waits until all nodes refuse writes of clients
      */
     public void start(Order order, Access longTimeout) throws IOException {
-        try (Links links = new Links(longTimeout)) {
-            links.call(nodes.getFirst(), request("START", order.source(), order));
-        }
+        call(longTimeout, request("START", order.source(), order));
         Deadline deadline = Deadline.inSeconds(FAILOVER_SECONDS);
         for (Address node : nodes) {
             deadline.await(() -> knowsSource(node));
@@ -80,9 +85,7 @@ public final class Follower implements AutoCloseable {
         List<Object> request = new ArrayList<>(List.of(request("PAIR", there.source(), there)));
         List<Object> back = List.of(request("STANDBY", here.source(), here));
         request.addAll(back.subList(2, back.size()));
-        try (Links links = new Links(longTimeout)) {
-            links.call(nodes.getFirst(), request.toArray());
-        }
+        call(longTimeout, request.toArray());
     }
 
     /** Lets a site accept writes that has restarted, and that the other site has not confirmed. */
@@ -92,8 +95,8 @@ public final class Follower implements AutoCloseable {
 
     /** Whether this site finds that the other one answers at this moment. */
     public boolean reachesOtherSite(Access longTimeout) throws IOException {
-        try (Links links = new Links(longTimeout)) {
-            return links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "PROBE") instanceof Frame.IntegerFrame(long answers) && answers > 0;
+        try {
+            return call(longTimeout, "CLUSTER", "FOLLOW", "PROBE") instanceof Frame.IntegerFrame(long answers) && answers > 0;
         } catch (ErrorReply _) {
             return false;
         }
@@ -101,9 +104,7 @@ public final class Follower implements AutoCloseable {
 
     /** Makes this standby the active site, and the other site its standby. An error that does not begin with ERR leaves the result open. */
     public JsonNode swapRoles(Access longTimeout) throws IOException {
-        try (Links links = new Links(longTimeout)) {
-            return JSON.readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "TAKEOVER").text());
-        }
+        return JSON.readTree(call(longTimeout, "CLUSTER", "FOLLOW", "TAKEOVER").text());
     }
 
     /** What a take-over without the other site would lose at this moment. */
@@ -121,9 +122,7 @@ public final class Follower implements AutoCloseable {
     }
 
     private JsonNode lost(Access longTimeout, String word) throws IOException {
-        try (Links links = new Links(longTimeout)) {
-            return JSON.readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "LOST", word).text());
-        }
+        return JSON.readTree(call(longTimeout, "CLUSTER", "FOLLOW", "LOST", word).text());
     }
 
     /** Asks a node what a take-over from these primaries would find. */
@@ -223,8 +222,8 @@ public final class Follower implements AutoCloseable {
      */
     public JsonNode takeOver(boolean writersStopped, Access longTimeout) throws IOException {
         Object[] request = (writersStopped ? "CLUSTER FOLLOW TAKEOVER STOPPED" : "CLUSTER FOLLOW TAKEOVER").split(" ");
-        try (Links links = new Links(longTimeout)) {
-            return JSON.readTree(links.call(nodes.getFirst(), request).text());
+        try {
+            return JSON.readTree(call(longTimeout, request).text());
         } catch (ErrorReply refusal) {
             throw refusal;
         } catch (IOException failure) {

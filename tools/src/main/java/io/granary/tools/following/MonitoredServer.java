@@ -3,8 +3,8 @@ package io.granary.tools.following;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.Replies;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -22,11 +22,7 @@ public record MonitoredServer(String name, Address primary, List<Address> absent
     private record Instance(String name, String host, int port, List<String> flags) {
 
         static Instance of(Frame entry) {
-            Map<String, String> fields = new HashMap<>();
-            List<Frame> words = entry.items();
-            for (int i = 0; i + 1 < words.size(); i += 2) {
-                fields.put(words.get(i).text(), words.get(i + 1).text());
-            }
+            Map<String, String> fields = Replies.texts(entry);
             return new Instance(fields.getOrDefault("name", ""), fields.getOrDefault("ip", ""),
                     Integer.parseInt(fields.getOrDefault("port", "0")), List.of(fields.getOrDefault("flags", "").split(",")));
         }

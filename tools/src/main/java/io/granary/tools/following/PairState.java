@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -54,9 +53,7 @@ public record PairState(
 
     /** The settings that applications have at the active site, and would miss at the other one. */
     public List<String> standbyLacks() {
-        List<String> lacks = new ArrayList<>();
-        document.path("standbyLacks").forEach(lack -> lacks.add(lack.asText()));
-        return lacks;
+        return document.path("standbyLacks").valueStream().map(JsonNode::asText).toList();
     }
 
     /** A sentence about {@link #standbyLacks}; empty if nothing lacks. */

@@ -1,9 +1,7 @@
 package io.granary.tools.following;
 
-import io.granary.resp.Frame;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,8 +41,7 @@ final class UpstreamScripts {
 
     private static boolean isOff(UpstreamPrimary primary) throws IOException {
         try {
-            List<Frame> answer = primary.connection().call("CONFIG", "GET", SETTING).items();
-            return answer.size() == 2 && answer.getLast().text().equals("no");
+            return primary.connection().setting(SETTING).equals("no");
         } catch (ErrorReply _) {
             return false;   // the user may not ask
         }

@@ -15,6 +15,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.DataSample;
+import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Links;
@@ -100,7 +101,7 @@ public final class Importing implements AutoCloseable {
 
     /** How many keys the server has in all databases. */
     public long size() {
-        return source.databases().values().stream().mapToLong(Long::longValue).sum();
+        return Databases.keys(info());
     }
 
     /** Fails if the keys certainly do not fit into the memory of the cluster. */

@@ -10,6 +10,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Identity;
 import io.granary.tools.client.Payloads;
+import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.MemoryLimit;
 import java.io.IOException;
@@ -66,11 +67,7 @@ final class Source implements AutoCloseable {
     /** The databases that have keys, with the numbers of keys. */
     SortedMap<Integer, Long> databases() {
         SortedMap<Integer, Long> databases = new TreeMap<>();
-        info.fields().forEach((field, text) -> {
-            if (field.matches("db\\d{1,9}")) {
-                databases.put(Integer.parseInt(field.substring(2)), Long.parseLong(text.replaceAll("^keys=(\\d+).*$", "$1")));
-            }
-        });
+        Databases.withKeys(info).forEach(database -> databases.put(database, Databases.keys(info, database)));
         return databases;
     }
 
@@ -98,7 +95,7 @@ final class Source implements AutoCloseable {
     /** The uncompressed memory of each key. A server that does not tell it gives all keys the same share of its data. */
     List<Long> sizes(List<byte[]> keys) throws IOException {
         double expansion = Math.max(1, (double) MemoryLimit.plainDataBytes(info) / Math.max(1, MemoryLimit.dataBytes(info)));
-        long mean = MemoryLimit.plainDataBytes(info) / Math.max(1, databases().values().stream().mapToLong(Long::longValue).sum());
+        long mean = MemoryLimit.plainDataBytes(info) / Math.max(1, Databases.keys(info));
         return connection.callAll(keys.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList()).stream()
                 .map(reply -> reply instanceof IntegerFrame(long bytes) ? (long) (bytes * expansion) : reply.isError() ? mean : 0)
                 .toList();
@@ -125,9 +122,7 @@ final class Source implements AutoCloseable {
         long now = System.nanoTime();
         List<Lifetime> lifetimes = new ArrayList<>();
         for (Frame reply : replies) {
-            if (reply instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            } else if (reply instanceof IntegerFrame(long leftMs)) {
+            if (ErrorReply.check(reply) instanceof IntegerFrame(long leftMs)) {
                 lifetimes.add(new Lifetime(leftMs < 0 ? NO_EXPIRY : leftMs, now));
             }
         }
@@ -180,9 +175,7 @@ final class Source implements AutoCloseable {
         transaction.add(new Object[] {"EXEC"});
         List<Frame> replies = connection.callAll(transaction);
         for (Frame reply : replies) {
-            if (reply instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            }
+            ErrorReply.check(reply);
         }
         return replies.getLast() instanceof Frame.Array;
     }

@@ -3,7 +3,6 @@ package io.granary.tools.move;
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.resp.Frame.IntegerFrame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Connection;
@@ -78,10 +77,7 @@ final class KeySizes {
     private static long sum(List<Frame> sizes) throws ErrorReply {
         long sum = 0;
         for (Frame size : sizes) {
-            if (size instanceof ErrorFrame(String message)) {
-                throw new ErrorReply(message);
-            }
-            sum += size instanceof IntegerFrame(long bytes) ? bytes : 0;
+            sum += ErrorReply.check(size) instanceof IntegerFrame(long bytes) ? bytes : 0;
         }
         return sum;
     }

@@ -125,8 +125,7 @@ public final class Surplus {
             return Optional.empty();
         }
         JsonNode result = state.path("result");
-        List<Gap> gaps = new ArrayList<>();
-        result.path("gaps").forEach(gap -> gaps.add(Gap.of(gap)));
+        List<Gap> gaps = result.path("gaps").valueStream().map(Gap::of).toList();
         return Optional.of(new Result(result.path("changed").asLong(), result.path("deleted").asLong(), gaps));
     }
 
