@@ -110,7 +110,7 @@ public final class Backup {
         boolean complete = false;
         try (CommonMoment moment = CommonMoment.begin(cluster, access)) {
             List<Saved> files = save(moment, saved);
-            SharedReading shared = SharedReading.of(moment.survey().answering().stream().map(NodeReport::address).toList(), access);
+            SharedReading shared = SharedReading.of(moment.survey().answeringAddresses(), access);
             if (shared.state() != null) {
                 SharedFile.write(folder.resolve(SHARED + DRAFT), shared.state());
             }

@@ -116,19 +116,15 @@ final class CommonMoment implements AutoCloseable {
 
     /** Waits until each slot has exactly one owner and no primary is making another snapshot, or until the timeout. */
     private static Survey idle(Survey cluster, Access access) throws IOException {
-        Survey[] last = new Survey[1];
-        Deadline.inMs(access.timeoutMs()).await(() -> {
-            last[0] = cluster.again(access);
-            return last[0].coveredSlots() == Slot.COUNT && last[0].coveredTwice().isEmpty()
-                    && last[0].primaries().stream().noneMatch(CommonMoment::makesSnapshot);
-        });
-        if (last[0].coveredSlots() < Slot.COUNT) {
-            throw new IOException((Slot.COUNT - last[0].coveredSlots()) + " slots have no owner that answers");
+        Survey last = Deadline.inMs(access.timeoutMs()).poll(() -> cluster.again(access), now -> now.coveredSlots() == Slot.COUNT
+                && now.coveredTwice().isEmpty() && now.primaries().stream().noneMatch(CommonMoment::makesSnapshot));
+        if (last.coveredSlots() < Slot.COUNT) {
+            throw new IOException((Slot.COUNT - last.coveredSlots()) + " slots have no owner that answers");
         }
-        if (!last[0].coveredTwice().isEmpty()) {
-            throw new IOException("the slots " + last[0].coveredTwice() + " have several owners");
+        if (!last.coveredTwice().isEmpty()) {
+            throw new IOException("the slots " + last.coveredTwice() + " have several owners");
         }
-        return last[0];
+        return last;
     }
 
     private static boolean makesSnapshot(NodeReport primary) {

@@ -36,7 +36,7 @@ final class CompressionRestoration {
     void plan(SavedState saved, boolean replace) throws IOException {
         if ("yes".equals(saved.settings().get(DIRECTIVE))
                 && cluster.answering().stream().allMatch(node -> node.info().number("compression_enabled") >= 0)) {
-            SavedState known = SharedReading.of(cluster.answering().stream().map(NodeReport::address).toList(), access).state();
+            SavedState known = SharedReading.of(cluster.answeringAddresses(), access).state();
             enables = known != null && (replace || !known.hasChangedSetting(DIRECTIVE));
         }
         if (enables) {

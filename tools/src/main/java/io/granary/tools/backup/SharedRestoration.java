@@ -61,7 +61,7 @@ public final class SharedRestoration {
 
     /** Applies the state, and waits until all nodes have it. It can be repeated after an interruption. */
     public void run(Survey cluster, Access access, Arrival arrival) throws IOException {
-        List<Address> nodes = cluster.answering().stream().map(NodeReport::address).toList();
+        List<Address> nodes = cluster.answeringAddresses();
         if (!((saved.indexes().isEmpty() && saved.dictionaries().isEmpty()) || nodes.isEmpty())) {
             restoreIndexes(cluster, access);
         }

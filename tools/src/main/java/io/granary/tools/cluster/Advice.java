@@ -255,8 +255,7 @@ final class Advice {
     }
 
     private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {
-        List<NodeReport> replicas = survey.reports().stream()
-                .filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
+        List<NodeReport> replicas = survey.reports().stream().filter(node -> node.follows(primary)).toList();
         // no node can join while some members do not reach each other
         return causedBy(primary, replicas).or(this::againstVotes).orElseGet(() -> {
             List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();

@@ -39,8 +39,7 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
     private static boolean mayBeReplaced(Survey survey, NodeReport node) {
         return node.problems().stream().anyMatch(problem -> problem.is(ProblemCode.NO_MAJORITY))
                 && survey.owners().stream().anyMatch(NodeReport::refused)
-                && survey.reports().stream()
-                        .anyMatch(other -> other.refused() && other.hasEntry() && other.self().primaryId().equals(node.id()));
+                && survey.reports().stream().anyMatch(other -> other.refused() && other.follows(node));
     }
 
     private static SlotSet hit(NodeReport node, Effect effect) {

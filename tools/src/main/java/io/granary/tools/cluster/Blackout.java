@@ -4,7 +4,6 @@ import com.google.common.collect.ImmutableMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * What a power cut of all nodes would do to a cluster with a write quorum, if one node stayed down afterwards.
@@ -25,8 +24,7 @@ public record Blackout(boolean resumes, String text) {
         if (owners.isEmpty() || !owners.stream().allMatch(owner -> owner.reachable() && ClusterPromise.counted(owner) >= 0)) {
             return Optional.empty();
         }
-        return Survival.of(members).map(survival -> of(survival,
-                owners.stream().map(owner -> Stream.concat(Stream.of(owner), members.replicasOf(owner).stream()).toList()).toList()));
+        return Survival.of(members).map(survival -> of(survival, owners.stream().map(members::shardOf).toList()));
     }
 
     private static Blackout of(Survival survival, List<List<NodeReport>> shards) {

@@ -150,7 +150,7 @@ public final class Checkup {
     }
 
     private void replicas(int least) {
-        List<NodeReport> owners = survey.primaries().stream().filter(primary -> !primary.slots().isEmpty()).toList();
+        List<NodeReport> owners = survey.answeringOwners();
         boolean some = owners.stream().anyMatch(primary -> !survey.replicasOf(primary).isEmpty());
         for (NodeReport primary : owners) {
             int count = survey.replicasOf(primary).size();

@@ -68,7 +68,7 @@ public final class ClusterPromise {
             survey.owners().stream().filter(owner -> !owner.reachable())
                     .forEach(owner -> found.add(owner.address() + " does not answer, and may have the only copy of some writes"));
         }
-        for (NodeReport primary : owners().toList()) {
+        for (NodeReport primary : survey.answeringOwners()) {
             if (counted(primary) == 0) {
                 found.add("no replica counts for " + primary.address() + ", so its new writes have one copy");
             } else if (counted(primary) > 0 && inSync(primary) == 0) {
@@ -197,21 +197,19 @@ public final class ClusterPromise {
             return "";
         }
         String number = copies < NUMBERS.size() ? NUMBERS.get((int) copies) : Long.toString(copies);
-        Durability weakest = owners().flatMap(this::shard).map(Durability::of).min(Comparator.naturalOrder()).orElseThrow();
+        Durability weakest = owners().flatMap(owner -> survey.shardOf(owner).stream()).map(Durability::of)
+                .min(Comparator.naturalOrder()).orElseThrow();
         return "; each write is " + (wanted.quorum() == Quorum.ZONES ? "in two zones"
                 : "on " + number + (owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes")) + ", " + weakest.text;
     }
 
     private boolean hasMachineForEachNode(NodeReport primary) {
-        return shard(primary).map(FailureDomain.MACHINE::of).distinct().count() == shard(primary).count();
-    }
-
-    private Stream<NodeReport> shard(NodeReport primary) {
-        return Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream());
+        List<NodeReport> shard = survey.shardOf(primary);
+        return shard.stream().map(FailureDomain.MACHINE::of).distinct().count() == shard.size();
     }
 
     private Stream<NodeReport> owners() {
-        return survey.primaries().stream().filter(primary -> !primary.slots().isEmpty());
+        return survey.answeringOwners().stream();
     }
 
     /** How many replicas count for a primary; -1 if it has no quorum. */

@@ -3,7 +3,6 @@ package io.granary.tools.cluster;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -38,13 +37,9 @@ public final class ConfigEpochs {
      */
     public static void awaitOwn(Collection<NodeReport> sources, Collection<Address> addresses, Access access)
             throws IOException {
-        List<NodeReport> sharing = new ArrayList<>();
-        boolean settled = Deadline.inSeconds(PATIENCE_SECONDS).await(() -> {
-            sharing.clear();
-            sharing.addAll(sharing(sources, Survey.of(addresses, access).primaries()));
-            return sharing.isEmpty();
-        });
-        if (!settled) {
+        List<NodeReport> sharing = Deadline.inSeconds(PATIENCE_SECONDS)
+                .poll(() -> sharing(sources, Survey.of(addresses, access).primaries()), List::isEmpty);
+        if (!sharing.isEmpty()) {
             throw new IOException("node " + sharing.getFirst().address() + " shares its config epoch with another primary, and a"
                     + " slot that leaves it now could lose its keys; try again when the cluster has settled that");
         }

@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import java.io.IOException;
+import java.util.function.Predicate;
 
 /** A point in time at which a wait ends. */
 public final class Deadline {
@@ -61,18 +62,27 @@ public final class Deadline {
 
     /** Polls the condition. Returns false if the deadline passes before the condition holds. */
     public boolean await(Condition condition) throws IOException {
-        while (!condition.holds()) {
-            if (passed()) {
-                return false;
-            }
+        return poll(condition::holds, holds -> holds);
+    }
+
+    /** What {@link #poll} asks again and again. An exception ends the wait. */
+    public interface Probe<T> {
+        T take() throws IOException;
+    }
+
+    /** Returns the first result that is wanted, or the last one if the deadline passes. */
+    public <T> T poll(Probe<T> probe, Predicate<T> wanted) throws IOException {
+        T last = probe.take();
+        while (!wanted.test(last) && !passed()) {
             try {
                 Thread.sleep(POLL_MS);
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-                return false;
+                break;
             }
+            last = probe.take();
         }
-        return true;
+        return last;
     }
 
     /** Sleeps. An interrupt ends the pause with an {@link IOException}, and the thread stays interrupted. */

@@ -41,7 +41,7 @@ public record Difference(String item, List<Address> nodes) {
      * @param survey the nodes; outsiders do not count
      */
     public static Optional<List<Difference>> among(Survey survey, Access access) {
-        List<Address> members = survey.members().answering().stream().map(NodeReport::address).toList();
+        List<Address> members = survey.members().answeringAddresses();
         Map<Address, String> shared = ask(members, address -> shared(address, access));
         SortedSet<String> parts = new TreeSet<>();
         shared.values().forEach(value -> parts.addAll(List.of(value.split(" "))));

@@ -2,7 +2,6 @@ package io.granary.tools.cluster;
 
 import io.granary.gossip.ReplicaPriority;
 import io.granary.tools.client.Access;
-import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
@@ -77,7 +76,7 @@ public final class Failover {
         return survey.find(replica.self().primaryId()).filter(_ -> manner != Manner.HAND_OVER).map(primary -> {
             List<String> clauses = new ArrayList<>(List.of("acknowledged writes that " + replica.address() + " lacks are lost"));
             for (NodeReport other : survey.reports()) {
-                boolean ofShard = other.equals(primary) || other.hasEntry() && other.self().primaryId().equals(primary.id());
+                boolean ofShard = other.equals(primary) || other.follows(primary);
                 if (ofShard && !other.reachable()) {
                     clauses.add(other.address() + " does not answer, and may have more");
                 } else if (ofShard && other.offset() > replica.offset()) {
@@ -140,8 +139,7 @@ public final class Failover {
 
     /** Whether all reachable nodes see the successor as the primary, with the slots of the former primary. */
     private boolean isLed(NodeReport successor, NodeReport former) {
-        List<Address> asked = survey.answering().stream().map(NodeReport::address).toList();
-        Survey now = Survey.of(asked, access);
+        Survey now = Survey.of(survey.answeringAddresses(), access);
         return now.find(successor.id()).filter(NodeReport::isPrimary).isPresent()
                 && now.answering().stream().allMatch(witness -> witness.known().stream().allMatch(entry ->
                         entry.id().equals(successor.id()) ? entry.isPrimary() && owns(entry, former)

@@ -119,9 +119,7 @@ public final class Formation {
     private List<NodeReport> reports() throws IOException {
         Survey survey = Survey.of(nodes, access);
         for (NodeReport report : survey.reports()) {
-            if (!report.reachable()) {
-                throw new IOException("node " + report.address() + ": " + report.problem());
-            }
+            report.requireReachable();
         }
         return survey.reports();
     }

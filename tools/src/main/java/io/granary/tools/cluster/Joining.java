@@ -61,7 +61,7 @@ public final class Joining {
      * deadline.
      */
     public boolean join(Deadline deadline) throws IOException {
-        List<Address> all = new ArrayList<>(survey.answering().stream().map(NodeReport::address).toList());
+        List<Address> all = new ArrayList<>(survey.answeringAddresses());
         all.add(newcomer.address());
         while (!deadline.passed()) {
             introduce();
@@ -115,8 +115,7 @@ public final class Joining {
 
     /** Chooses a primary for a replica: a primary with slots and the fewest replicas, in another zone and on another host if possible. */
     public static Optional<NodeReport> primaryInNeed(Survey survey, NodeReport replica) {
-        List<NodeReport> owners = survey.primaries().stream()
-                .filter(primary -> !primary.slots().isEmpty() && !primary.id().equals(replica.id())).toList();
+        List<NodeReport> owners = survey.answeringOwners().stream().filter(primary -> !primary.id().equals(replica.id())).toList();
         return owners.isEmpty() ? Optional.empty() : Optional.of(Collections.min(owners, Comparator
                 .comparingInt((NodeReport primary) -> others(survey, primary, replica).size())
                 .thenComparingLong(primary -> ReplicaPlacement.crowding(

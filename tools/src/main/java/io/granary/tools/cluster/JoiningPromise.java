@@ -39,8 +39,8 @@ public final class JoiningPromise {
     }
 
     private boolean arePrimariesLinearizable() throws IOException {
-        for (NodeReport primary : survey.primaries()) {
-            if (!primary.slots().isEmpty() && !isLinearizable(primary)) {
+        for (NodeReport primary : survey.answeringOwners()) {
+            if (!isLinearizable(primary)) {
                 return false;
             }
         }

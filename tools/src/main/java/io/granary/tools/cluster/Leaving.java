@@ -57,7 +57,7 @@ public final class Leaving {
     public Optional<String> loss() {
         String lost = "writes that only " + leaver.address() + " has are lost";
         return waitingPrimary().map(primary -> slotsOf(primary) + "it has restarted, and may lack data; " + lost)
-                .or(() -> survey.owners().stream().filter(owner -> !owner.reachable() && follows(owner)).findFirst()
+                .or(() -> survey.owners().stream().filter(owner -> !owner.reachable() && leaver.follows(owner)).findFirst()
                         .map(primary -> slotsOf(primary) + "it does not answer; unless it returns with its data, " + lost))
                 .or(() -> leaver.reachable() || !leaver.isPrimary() ? Optional.empty()
                         : Optional.of(leaver.address() + " was a primary, and does not answer; " + lost));
@@ -67,13 +67,9 @@ public final class Leaving {
         return Checkup.slots(primary.slots()) + " of " + primary.address() + ": ";
     }
 
-    private boolean follows(NodeReport primary) {
-        return leaver.hasEntry() && leaver.self().primaryId().equals(primary.id());
-    }
-
     /** The primary of the node, if that answers and has slots. */
     private Optional<NodeReport> primary() {
-        return survey.primaries().stream().filter(primary -> !primary.slots().isEmpty() && follows(primary)).findFirst();
+        return survey.answeringOwners().stream().filter(leaver::follows).findFirst();
     }
 
     private List<NodeReport> staying(NodeReport primary) {
@@ -84,7 +80,7 @@ public final class Leaving {
     public Optional<NodeReport> waitingPrimary() {
         return survey.primaries().stream()
                 .filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
-                        && (survey.involved(problem).contains(leaver) || follows(primary)))).findFirst();
+                        && (survey.involved(problem).contains(leaver) || leaver.follows(primary)))).findFirst();
     }
 
     /**

@@ -173,6 +173,11 @@ public record NodeReport(
         return self != null && self.isPrimary();
     }
 
+    /** Whether the node is a replica of this primary. If the node could not be queried, the entry of another node decides. */
+    boolean follows(NodeReport primary) {
+        return self != null && self.primaryId().equals(primary.id());
+    }
+
     /** Whether the node says that it takes no data. To clients and other tools, it is a primary without slots. */
     public boolean isWitness() {
         return info.number("cluster_witness") == 1;
@@ -247,6 +252,13 @@ public record NodeReport(
 
     public boolean reachable() {
         return contact instanceof Contact.Answered;
+    }
+
+    /** Fails with the {@link #problem} of a node that has not told its state. */
+    public void requireReachable() throws IOException {
+        if (!reachable()) {
+            throw new IOException("node " + address + ": " + problem());
+        }
     }
 
     /** Why the node has not told its state, as a text for people; null if it has. */

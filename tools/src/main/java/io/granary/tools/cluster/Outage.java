@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * What would happen if one node, machine or zone went silent now. The cluster goes on if most voters remain, and if each shard
@@ -32,7 +31,7 @@ final class Outage {
         this.survey = survey;
         this.domain = domain;
         this.place = place;
-        owners = survey.primaries().stream().filter(primary -> primary.self().slotCount() > 0).toList();
+        owners = survey.answeringOwners();
         voters = survey.voters();
         advice = new Advice(survey);
     }
@@ -174,8 +173,7 @@ final class Outage {
 
     private Optional<Harm> withoutWrites(NodeReport primary) {
         NodePromise promise = NodePromise.of(primary).orElse(NodePromise.NONE);
-        List<NodeReport> left =
-                remaining(Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream()).filter(NodeReport::inStep).toList());
+        List<NodeReport> left = remaining(survey.shardOf(primary).stream().filter(NodeReport::inStep).toList());
         String refusal = "the shard of " + primary.address() + " would refuse writes ";
         if (promise.quorum() == Quorum.ZONES && left.stream().map(NodeReport::zone).distinct().count() < 2) {
             return Optional.of(new Harm(refusal + "without a second zone", oneMoreReplica(primary)));
@@ -202,8 +200,7 @@ final class Outage {
             return members.split(",").length > 2;
         }
         // without a stored set, a successor does not know the excluded replicas
-        return !isLost(primary)
-                && survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).count() > 1;
+        return !isLost(primary) && survey.reports().stream().filter(node -> node.follows(primary)).count() > 1;
     }
 
     /** Other servers and earlier releases only show whether there is such a limit. */

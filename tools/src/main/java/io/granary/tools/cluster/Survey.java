@@ -127,8 +127,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** The same nodes, asked again. A node that did not answer is left out. */
     public Survey again(Access access) {
-        List<Address> addresses = answering().stream().map(NodeReport::address).toList();
-        return isCluster() ? of(addresses, access) : withServers(addresses, access);
+        return isCluster() ? of(answeringAddresses(), access) : withServers(answeringAddresses(), access);
     }
 
     /** Whether the nodes are those of a cluster, and not servers without one. */
@@ -138,6 +137,16 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     public List<NodeReport> answering() {
         return reports.stream().filter(NodeReport::reachable).toList();
+    }
+
+    /** The addresses of the nodes that answered. */
+    public List<Address> answeringAddresses() {
+        return answering().stream().map(NodeReport::address).toList();
+    }
+
+    /** The nodes that have not told their state, whether they run or not. */
+    public List<NodeReport> unreachable() {
+        return reports.stream().filter(report -> !report.reachable()).toList();
     }
 
     /** The nodes that answered and belong to no cluster. */
@@ -155,6 +164,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return answering().stream().filter(NodeReport::isPrimary).toList();
     }
 
+    /** The {@link #primaries} with slots. */
+    public List<NodeReport> answeringOwners() {
+        return primaries().stream().filter(primary -> !primary.slots().isEmpty()).toList();
+    }
+
     /** The {@link #primaries} without the witnesses. */
     public List<NodeReport> dataPrimaries() {
         return primaries().stream().filter(primary -> !primary.isWitness()).toList();
@@ -167,6 +181,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     /** The replicas of a node that answered. */
     public List<NodeReport> replicasOf(NodeReport primary) {
         return answering().stream().filter(report -> report.self().primaryId().equals(primary.id())).toList();
+    }
+
+    /** A primary, followed by its replicas that answered. */
+    public List<NodeReport> shardOf(NodeReport primary) {
+        return Stream.concat(Stream.of(primary), replicasOf(primary).stream()).toList();
     }
 
     /** The node with this ID. The ID may be abbreviated to at least four characters if it is unique. */

@@ -98,7 +98,7 @@ public final class VoterSwitch {
         NodeReport proposer = (voters.isEmpty() ? survey.answering() : voters).getFirst();
         propose(proposer, Stream.concat(Stream.of("CLUSTER", "VOTERS", verb), ids.stream()).toArray(), deadline);
         while (true) {
-            Survey now = Survey.spreadingFrom(survey.answering().stream().map(NodeReport::address).toList(), access).members();
+            Survey now = Survey.spreadingFrom(survey.answeringAddresses(), access).members();
             List<NodeReport> behind = survey.answering().stream()
                     .filter(node -> now.find(node.id()).filter(again -> has(again, ids)).isEmpty()).toList();
             if (behind.isEmpty()) {

@@ -57,7 +57,7 @@ public record Plan(List<Job> jobs, List<Gap> gaps, SlotSet withoutReplica) {
 
         /** The slots that exactly one running primary has as a whole. Adds the others to the gaps. */
         private SlotSet settled(List<Gap> gaps) {
-            SlotSet owned = survey.primaries().stream().map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+            SlotSet owned = survey.covered();
             SlotSet open = SlotSet.of(survey.primaries().stream().flatMap(node -> node.self().open().stream()).mapToInt(OpenSlot::slot));
             Stream.of(new Gap(SlotSet.ALL.minus(owned), "no running primary owns them"),
                             new Gap(survey.coveredTwice(), "several primaries claim them"), new Gap(open, "they are moving key by key"))

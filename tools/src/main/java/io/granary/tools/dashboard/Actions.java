@@ -127,9 +127,7 @@ final class Actions {
         Address address = Address.parse(parameters.getOrDefault("address", "").strip()).resolved();
         Survey survey = survey();
         NodeReport fresh = Survey.of(List.of(address), access).reports().getFirst();
-        if (!fresh.reachable()) {
-            throw new IOException("node " + address + ": " + fresh.problem());
-        }
+        fresh.requireReachable();
         try (Links links = new Links(access)) {
             Joining joining = new Joining(survey, fresh, links);
             String objection = joining.isMember() ? address + " is a member already" : joining.objection().orElse(null);

@@ -51,10 +51,8 @@ public final class Upstream implements AutoCloseable {
         if (survey.coveredSlots() < Slot.COUNT) {
             throw new ClusterUnhealthy("only " + survey.coveredSlots() + " slots of the cluster of " + any + " have an owner that answers");
         }
-        for (NodeReport primary : survey.primaries()) {
-            if (!primary.slots().isEmpty()) {
-                primaries.add(UpstreamPrimary.open(primary.address(), access));
-            }
+        for (NodeReport primary : survey.answeringOwners()) {
+            primaries.add(UpstreamPrimary.open(primary.address(), access));
         }
     }
 

@@ -60,9 +60,7 @@ final class AddNodeCommand implements Callable<Integer> {
         Address address = options.nodes(List.of(newcomer)).getFirst().resolved();
         Survey survey = options.cluster(node).members();
         NodeReport fresh = Survey.of(List.of(address), options.access()).reports().getFirst();
-        if (!fresh.reachable()) {
-            throw new IOException("node " + address + ": " + fresh.problem());
-        }
+        fresh.requireReachable();
         Deadline deadline = options.deadline();
         try (Links links = new Links(options.access())) {
             NodeReport primary = primaryFor(survey, fresh);

@@ -10,7 +10,6 @@ import io.granary.tools.backup.OldBackups;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.NodeProblem;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ServerReport;
 import io.granary.tools.cluster.StopSign;
 import io.granary.tools.cluster.Survey;
@@ -78,7 +77,7 @@ final class BackupCommand implements Callable<Integer> {
         files.forEach(screen::say);
         screen.say(screen.good("Backup") + " of " + Table.counted(taken.files().size(), "primary", "primaries") + " in " + folder);
         if (survey.isCluster() || survey.answering().stream().allMatch(ServerReport::isOwnPort)) {
-            BackupNote.write(survey.answering().stream().map(NodeReport::address).toList(), options.access(), begunSeconds);
+            BackupNote.write(survey.answeringAddresses(), options.access(), begunSeconds);
         }
         double spreadMs = Math.ceil(taken.spreadNanos() / 1e5) / 10;
         screen.say("The snapshots began within " + spreadMs + " ms");
@@ -115,7 +114,7 @@ final class BackupCommand implements Callable<Integer> {
     /** Runs until the process is stopped. */
     private int record(Path folder, Survey survey) throws IOException {
         Screen screen = options.screen();
-        List<Address> nodes = survey.answering().stream().map(NodeReport::address).toList();
+        List<Address> nodes = survey.answeringAddresses();
         screen.say("Continuous backup in " + folder + "; stop it with Ctrl-C, and continue it with the same command");
         screen.print(Map.of("folder", folder.toString()));
         new ContinuousBackup(folder, nodes, options.patientAccess(), keep, screen.json() ? screen::warn : screen::say, Clock.SYSTEM)

@@ -100,9 +100,7 @@ final class CreateCommand implements Callable<Integer> {
             throw new IOException("--voters needs Granary on all nodes, but they run " + Checkup.buildsText(survey.answering()));
         }
         for (NodeReport node : survey.reports()) {
-            if (!node.reachable()) {
-                throw new IOException("node " + node.address() + ": " + node.problem());
-            }
+            node.requireReachable();
         }
         return Placement.of(
                 withData, survey.reports().stream().collect(Collectors.toMap(NodeReport::address, NodeReport::location)), replicas);

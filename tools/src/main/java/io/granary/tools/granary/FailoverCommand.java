@@ -156,8 +156,8 @@ final class FailoverCommand implements Callable<Integer> {
     }
 
     private NodeReport replicaFor(NodeReport node, Failover failover) throws IOException {
-        if (!node.reachable() && !node.isPrimary()) {
-            throw new IOException("node " + node.address() + ": " + node.problem());
+        if (!node.isPrimary()) {
+            node.requireReachable();
         }
         return failover.candidate(node, manner(), _ -> true).orElseThrow(() -> new ClusterUnhealthy(
                 node.address() + " has no replica in step that could take over; granary check says why,"
@@ -170,8 +170,8 @@ final class FailoverCommand implements Callable<Integer> {
             throw new IOException("no node of the cluster is on " + host + "; granary info shows where they are");
         }
         List<NodeReport> replicas = new ArrayList<>();
-        for (NodeReport primary : survey.primaries()) {
-            if (host.has(primary) && !primary.slots().isEmpty()) {
+        for (NodeReport primary : survey.answeringOwners()) {
+            if (host.has(primary)) {
                 replicas.add(failover.candidate(primary, manner(), replica -> !host.has(replica))
                         .orElseThrow(() -> new ClusterUnhealthy(
                                 primary.address() + " has no replica in step on another host; nothing was changed."

@@ -240,7 +240,7 @@ final class FixCommand implements Callable<Integer> {
 
     /** The cluster after all nodes agree, or after the deadline. Nodes that are down are not waited for. */
     private Survey afterwards(Survey survey, Deadline deadline) throws IOException {
-        List<Address> seeds = survey.answering().stream().map(NodeReport::address).toList();
+        List<Address> seeds = survey.answeringAddresses();
         deadline.await(() -> {
             Survey now = Survey.spreadingFrom(seeds, options.access());
             return now.awaitsOperator()

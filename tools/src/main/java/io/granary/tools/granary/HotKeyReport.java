@@ -5,7 +5,6 @@ import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.HotKeys;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +18,7 @@ record HotKeyReport(HotKeys keys) {
     private static final int SHOWN = 10;
 
     static HotKeyReport measure(Survey survey, Access access, int seconds) throws IOException {
-        return new HotKeyReport(HotKeys.measure(survey.answering().stream().map(NodeReport::address).toList(), access, seconds));
+        return new HotKeyReport(HotKeys.measure(survey.answeringAddresses(), access, seconds));
     }
 
     void show(Screen screen) {

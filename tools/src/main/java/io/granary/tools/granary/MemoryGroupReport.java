@@ -33,7 +33,7 @@ final class MemoryGroupReport {
     /** The table of all groups, if there are any. */
     static Optional<Table> table(Survey survey) {
         Map<String, Map<String, Object>> sums = new LinkedHashMap<>();
-        survey.reports().stream().filter(report -> report.reachable() && report.isPrimary()).map(NodeReport::info)
+        survey.primaries().stream().map(NodeReport::info)
                 .forEach(info -> of(info).forEach((name, facts) -> sums.merge(name, facts, MemoryGroupReport::sum)));
         Table table = new Table("memory group", "keys", "memory", "limit", "policy", "evicted", "refused");
         sums.forEach((name, facts) -> table.row(name, count(facts, "keys"), size(facts, "bytes"), size(facts, "limit"),

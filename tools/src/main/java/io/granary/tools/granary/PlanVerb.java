@@ -70,18 +70,19 @@ final class PlanVerb {
 
     private Survey agreedSurvey(Seeds seeds) throws IOException {
         Deadline deadline = Deadline.inMs(Math.min(AGREEMENT_MS_MAX, options.patientAccess().timeoutMs()));
-        Survey[] last = new Survey[1];
-        boolean agreed = deadline.await(() -> {
-            last[0] = seeds.survey(options.access());
-            return last[0].members().answering().isEmpty() || new Survey(last[0].members().answering()).agreed();
-        });
-        seeds.requireCluster(last[0]);
-        Survey cluster = last[0].members();
+        Survey last = deadline.poll(() -> seeds.survey(options.access()), PlanVerb::isAgreed);
+        seeds.requireCluster(last);
+        Survey cluster = last.members();
         requireSound(cluster);
-        if (!agreed) {
+        if (!isAgreed(last)) {
             throw new ClusterUnhealthy("the nodes do not agree about the cluster; granary check tells more");
         }
         return cluster;
+    }
+
+    private static boolean isAgreed(Survey survey) {
+        List<NodeReport> members = survey.members().answering();
+        return members.isEmpty() || new Survey(members).agreed();
     }
 
     /** Requires that all slots are served. */
@@ -197,7 +198,7 @@ final class PlanVerb {
             return survey;
         }
         leftovers.settle(style);
-        return agreedSurvey(new Seeds(survey.answering().stream().map(NodeReport::address).toList(), true));
+        return agreedSurvey(new Seeds(survey.answeringAddresses(), true));
     }
 
     private static Work work(Progress progress) {

@@ -41,8 +41,7 @@ final class PromiseCommand implements Callable<Integer> {
         ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF
                 ? change.turnOff() : change.turnOn(wanted))
                 .orElseThrow(() -> new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on"));
-        survey.reports().stream().filter(node -> !node.reachable())
-                .forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));
+        survey.unreachable().forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));
         if (wanted == Promise.OFF) {
             screen.say("The promise is off, and each node has its own directives again");
         }

@@ -92,16 +92,13 @@ final class RejoinCommand implements Callable<Integer> {
     /** Waits until all nodes that answer have a role. */
     private Survey await(Survey site, Predicate<SiteRole> wanted, String lack) throws IOException {
         Predicate<NodeReport> late = each -> SiteRole.of(each).filter(wanted).isEmpty();
-        Survey[] last = {site};
-        boolean reached = options.deadline().await(() -> {
-            last[0] = site.again(options.access());
-            return !last[0].answering().isEmpty() && last[0].answering().stream().noneMatch(late);
-        });
-        if (!reached) {
-            throw new ClusterUnhealthy(last[0].answering().stream().filter(late).findFirst().map(each -> each.address() + " " + lack)
+        Predicate<Survey> reached = now -> !now.answering().isEmpty() && now.answering().stream().noneMatch(late);
+        Survey last = options.deadline().poll(() -> site.again(options.access()), reached);
+        if (!reached.test(last)) {
+            throw new ClusterUnhealthy(last.answering().stream().filter(late).findFirst().map(each -> each.address() + " " + lack)
                     .orElse("no node answers") + "; granary check tells more, and the same command continues");
         }
-        return last[0];
+        return last;
     }
 
     private Surplus.Result save(Survey site, Surplus surplus) throws IOException {

@@ -69,8 +69,7 @@ final class StatusCommand implements Callable<Integer> {
             Table table = table(survey).narrowed(Screen.width(), DISPENSABLE);
             screen.print(table);
             if (!table.has(RANGES)) {
-                survey.reports().stream().filter(report -> !report.reachable())
-                        .forEach(report -> screen.say(report.address() + ": " + report.problem()));
+                survey.unreachable().forEach(report -> screen.say(report.address() + ": " + report.problem()));
             }
             builds(survey).ifPresent(screen::say);
             ClusterPromise.of(survey).ifPresent(screen::say);
@@ -142,8 +141,7 @@ final class StatusCommand implements Callable<Integer> {
         if (survey.isBusy()) {
             return screen.doubtful("No node tells this tool its state now; " + Seeds.OTHER_NODE);
         }
-        long keys = survey.reports().stream().filter(report -> report.reachable() && report.isPrimary())
-                .mapToLong(NodeReport::keys).sum();
+        long keys = survey.primaries().stream().mapToLong(NodeReport::keys).sum();
         Service.Level level = survey.service().level();
         String verdict = !survey.ok() ? screen.inColour(level, verdict(survey)) + ": "
                 : level == Service.Level.COMPLETE ? screen.good(verdict(survey)) + ": " : "";
@@ -158,8 +156,7 @@ final class StatusCommand implements Callable<Integer> {
             return List.of();
         }
         Map<NodeReport, List<StandaloneReport>> servers = new LinkedHashMap<>();
-        survey.reports().stream().filter(NodeReport::reachable)
-                .forEach(report -> servers.put(report, StandaloneReport.of(report.info())));
+        survey.answering().forEach(report -> servers.put(report, StandaloneReport.of(report.info())));
         int count = servers.values().stream().mapToInt(List::size).max().orElse(0);
         return IntStream.range(0, count).boxed().flatMap(server -> standaloneServer(survey, servers, server).stream()).toList();
     }
@@ -235,8 +232,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static String ranges(List<SlotRange> ranges) {
-        String shown = ranges.stream().limit(RANGES_SHOWN).map(range -> range.size() == 1
-                ? Integer.toString(range.first()) : range.first() + "-" + range.last()).collect(Collectors.joining(" "));
+        String shown = ranges.stream().limit(RANGES_SHOWN).map(SlotRange::toString).collect(Collectors.joining(" "));
         return ranges.isEmpty() ? "-" : ranges.size() > RANGES_SHOWN ? shown + " ..." : shown;
     }
 

@@ -85,7 +85,7 @@ final class TopCommand implements Callable<Integer> {
 
     /** Asks each member once, at its own address. A request through a load balancer would count as a client's. */
     private Survey again(Survey last, Seeds seeds) {
-        List<Address> members = last.members().answering().stream().map(NodeReport::address).toList();
+        List<Address> members = last.members().answeringAddresses();
         Survey now = Survey.withServers(last.isCluster() ? members : seeds.addresses(), options.access());
         if (!now.members().answering().isEmpty()) {
             return now;

@@ -160,9 +160,8 @@ final class UndoCommand implements Callable<Integer> {
                 .filter(each -> each.problem().isEmpty() && each.inMovedSlots() == 0 && progress(each) > 0).map(Status::node)
                 .collect(Collectors.toSet());
         for (NodeReport primary : survey.primaries()) {
-            List<NodeReport> replicas = survey.replicasOf(primary);
-            if (replicas.stream().anyMatch(each -> complete.contains(each.address()))) {
-                Stream.concat(Stream.of(primary), replicas.stream()).forEach(each -> forget(each.address(), links));
+            if (survey.replicasOf(primary).stream().anyMatch(each -> complete.contains(each.address()))) {
+                survey.shardOf(primary).forEach(each -> forget(each.address(), links));
             }
         }
     }

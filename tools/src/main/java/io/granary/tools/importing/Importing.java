@@ -16,6 +16,7 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.DataSample;
 import io.granary.tools.cluster.Databases;
+import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Links;
@@ -35,7 +36,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
@@ -247,7 +247,7 @@ public final class Importing implements AutoCloseable {
             Batch one = new Batch(List.of(key), database, batch.placed);
             one.send();
             for (int i = 1; i < ATTEMPTS_MAX && !one.left.isEmpty(); i++) {
-                pause();
+                Deadline.pause(RETRY_MS);
                 target.refresh();
                 one.send();
             }
@@ -255,15 +255,6 @@ public final class Importing implements AutoCloseable {
                 one.withdraw();
                 refusals.add(key, one.moved ? "its slot moves all the time" : "clients of the server change it all the time");
             }
-        }
-    }
-
-    private static void pause() throws IOException {
-        try {
-            TimeUnit.MILLISECONDS.sleep(RETRY_MS);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", interrupted);
         }
     }
 

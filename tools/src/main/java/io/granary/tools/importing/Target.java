@@ -60,7 +60,7 @@ final class Target implements AutoCloseable {
 
     /** Looks up the owners of the slots again, because some have moved. */
     void refresh() {
-        survey = Survey.spreadingFrom(survey.answering().stream().map(NodeReport::address).toList(), access);
+        survey = Survey.spreadingFrom(survey.answeringAddresses(), access);
         findOwners();
     }
 

@@ -2,7 +2,6 @@ package io.granary.tools.move;
 
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
-import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Deadline;
@@ -78,7 +77,7 @@ public final class PlanRun {
             for (Move move : next) {
                 sources.add(node(move.source()));
             }
-            ConfigEpochs.awaitOwn(sources, addresses(), access);
+            ConfigEpochs.awaitOwn(sources, survey.answeringAddresses(), access);
             run(next);
             left = left.stream().filter(move -> !next.contains(move)).toList();
         }
@@ -115,10 +114,6 @@ public final class PlanRun {
         Together.run(tasks, stop);
     }
 
-    private List<Address> addresses() {
-        return survey.answering().stream().map(NodeReport::address).toList();
-    }
-
     private static void move(Way way, NodeReport source, NodeReport target, SlotSet slots) throws IOException {
         try {
             way.move(source, target, slots);
@@ -130,11 +125,9 @@ public final class PlanRun {
 
     /** Waits until all reachable nodes know the new owners. Informs the nodes that do not know them in time. */
     private void spread() throws IOException {
-        if (!Deadline.inMs(AGREEMENT_MS).await(() -> new Survey(Survey.of(addresses(), access).answering()).agreed())) {
+        if (!Deadline.inMs(AGREEMENT_MS).await(() -> new Survey(Survey.of(survey.answeringAddresses(), access).answering()).agreed())) {
             for (NodeReport primary : survey.primaries()) {
-                for (Map.Entry<Move, Way> each : ways.entrySet()) {
-                    tell(primary, each.getKey());
-                }
+                ways.keySet().forEach(move -> tell(primary, move));
             }
         }
     }

@@ -32,19 +32,17 @@ final class RestartRules {
                         + "refused. Name three voters with granary voters --set, or run " + survey.command("voters", "--owners"));
             }
         }
-        for (NodeReport primary : survey.primaries()) {
-            if (!primary.slots().isEmpty()) {
-                requireSpare(survey, primary, links);
-            }
+        for (NodeReport primary : survey.answeringOwners()) {
+            requireSpare(survey, primary, links);
         }
     }
 
     /** Requires that no node has keys that only granary undo can bring back, because they would be lost with the process. */
     static void requireNothingToUndo(Survey survey, Links links) throws IOException {
         for (NodeReport node : survey.answering()) {
-            long[] deleted = new long[1];
-            if (!Deadline.inMs(FREED_MS).await(() -> (deleted[0] = deleted(node, links)) == 0)) {
-                throw new ClusterUnhealthy("FLUSHALL or FLUSHDB has deleted " + deleted[0] + (deleted[0] == 1 ? " key of " : " keys of ")
+            long deleted = Deadline.inMs(FREED_MS).poll(() -> deleted(node, links), keys -> keys == 0);
+            if (deleted != 0) {
+                throw new ClusterUnhealthy("FLUSHALL or FLUSHDB has deleted " + deleted + (deleted == 1 ? " key of " : " keys of ")
                         + node.address() + " in the last minutes, and a restart would make this final. " + survey.command("undo", "")
                         + " undoes it, and " + survey.command("call", "MEMORY PURGE") + " accepts it");
             }

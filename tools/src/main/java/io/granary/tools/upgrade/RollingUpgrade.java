@@ -168,7 +168,7 @@ public final class RollingUpgrade {
     /** An earlier run that was interrupted may have left a node stopped. If the cluster does without this node, this method starts it. */
     public void startStoppedNode() throws IOException {
         Survey survey = survey();
-        List<NodeReport> stopped = survey.reports().stream().filter(node -> !node.reachable()).toList();
+        List<NodeReport> stopped = survey.unreachable();
         if (stopped.size() == 1 && !stopped.getFirst().id().isEmpty() && stopped.getFirst().slots().isEmpty()) {
             restart(stopped.getFirst());
         }
