@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import com.google.common.io.MoreFiles;
 import io.granary.node.shared.SavedState;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -7,7 +8,6 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,10 +66,8 @@ public final class ClusterCopy {
         shared.problems().forEach(problems);
         arrival.awaitKeys(target).forEach(problems);
         memory.requireNoEvictions();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
-            for (Path file : files) {
-                Files.delete(file);
-            }
+        for (Path file : MoreFiles.listFiles(folder)) {
+            Files.delete(file);
         }
         Files.delete(folder);
         return restoration.keys();

@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import com.google.common.primitives.Bytes;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Glob;
@@ -87,14 +88,7 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standalo
     }
 
     byte[] renamed(byte[] key) {
-        if (prefix.isEmpty()) {
-            return key;
-        }
-        byte[] first = bytes(prefix);
-        byte[] name = new byte[first.length + key.length];
-        System.arraycopy(first, 0, name, 0, first.length);
-        System.arraycopy(key, 0, name, first.length, key.length);
-        return name;
+        return prefix.isEmpty() ? key : Bytes.concat(bytes(prefix), key);
     }
 
     private static byte[] bytes(String text) {

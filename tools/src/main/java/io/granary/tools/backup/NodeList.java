@@ -17,15 +17,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** {@code nodes.json}: the nodes of a cluster at the moment of its backup, with their slots, in the format of redis-cli. */
-final class NodeList {
+record NodeList(JsonNode entries) {
 
     static final String NAME = "nodes.json";
-
-    private final JsonNode entries;
-
-    private NodeList(JsonNode entries) {
-        this.entries = entries;
-    }
 
     /**
      * A primary of the list.

@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,7 +12,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The earlier backups of a cluster, in the folders beside its newest backup. Folders with any other file are left alone, and so are the
@@ -58,7 +58,7 @@ public final class OldBackups {
         List<Found> found = new ArrayList<>();
         Path parent = newest.getParent();
         if (parent != null) {
-            for (Path folder : list(parent)) {
+            for (Path folder : MoreFiles.listFiles(parent)) {
                 if (!Files.isSameFile(folder, newest) && holdsOnlyBackup(folder)) {
                     found.add(new Found(folder, Files.getLastModifiedTime(Backup.list(folder)).toInstant(), nodes(folder)));
                 }
@@ -72,7 +72,8 @@ public final class OldBackups {
         if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS) || !Files.isRegularFile(Backup.list(folder), LinkOption.NOFOLLOW_LINKS)) {
             return false;
         }
-        return list(folder).stream().allMatch(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Backup.isPart(file));
+        return MoreFiles.listFiles(folder).stream()
+                .allMatch(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Backup.isPart(file));
     }
 
     /** The IDs of the nodes; empty if the list of nodes is damaged. */
@@ -86,18 +87,12 @@ public final class OldBackups {
 
     /** The list of nodes goes last, because it marks the folder as a backup. */
     private static void delete(Path folder) throws IOException {
-        for (Path file : list(folder)) {
+        for (Path file : MoreFiles.listFiles(folder)) {
             if (!file.equals(Backup.list(folder))) {
                 Files.deleteIfExists(file);
             }
         }
         Files.deleteIfExists(Backup.list(folder));
         Files.deleteIfExists(folder);
-    }
-
-    private static List<Path> list(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
-            return files.toList();
-        }
     }
 }

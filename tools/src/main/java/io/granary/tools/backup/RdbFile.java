@@ -12,6 +12,7 @@ import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbExcerpt;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.keyspace.Compression;
+import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -94,7 +96,7 @@ final class RdbFile {
 
     /** Writes a durable RDB with some keys of another one, and with its codec. */
     static void excerpt(Path whole, Path excerpt, Predicate<RdbEntry> wanted) throws IOException {
-        Codec codec = codec(whole);
+        Codec codec = readFacts(whole, (_, _) -> { });
         try (FileChannel in = FileChannel.open(whole, StandardOpenOption.READ);
                 RdbReader reader = new RdbReader(in, in.size(), true, Integer.MAX_VALUE);
                 FileChannel again = FileChannel.open(whole, StandardOpenOption.READ);
@@ -112,9 +114,10 @@ final class RdbFile {
         }
     }
 
-    private static @Nullable Codec codec(Path file) throws IOException {
+    /** Reads the auxiliary fields at the beginning of an RDB. Returns its codec; null if it is not compressed. */
+    private static @Nullable Codec readFacts(Path file, BiConsumer<String, NativeBytes> facts) throws IOException {
         try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ); RdbReader reader = new RdbReader(in, in.size(), false, 0)) {
-            reader.readFacts((_, _) -> { });
+            reader.readFacts(facts);
             return reader.codec();
         }
     }
@@ -122,18 +125,14 @@ final class RdbFile {
     /** The value of an auxiliary field at the beginning of an RDB. */
     static Optional<String> fact(Path file, String name) throws IOException {
         Map<String, String> facts = new HashMap<>();
-        try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ); RdbReader reader = new RdbReader(in, in.size(), false, 0)) {
-            reader.readFacts((field, value) -> facts.put(field, value.text(FACT_CHARS_MAX)));
-        }
+        readFacts(file, (field, value) -> facts.put(field, value.text(FACT_CHARS_MAX)));
         return Optional.ofNullable(facts.get(name));
     }
 
     /** The dictionaries of the node that has written an RDB. */
     static List<Compression.State> dictionaries(Path file) throws IOException {
         List<Compression.State> states = new ArrayList<>();
-        try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ); RdbReader reader = new RdbReader(in, in.size(), false, 0)) {
-            reader.readFacts((field, value) -> Optional.ofNullable(CompressionField.parse(field, value)).ifPresent(states::add));
-        }
+        readFacts(file, (field, value) -> Optional.ofNullable(CompressionField.parse(field, value)).ifPresent(states::add));
         return states;
     }
 }

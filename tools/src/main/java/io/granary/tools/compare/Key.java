@@ -32,6 +32,11 @@ public record Key(int database, int slot, String name) {
 
     /** {@code 0}, or {@code standalone-1/0} for database 0 of the first standalone server. */
     public String place() {
+        return place(database);
+    }
+
+    /** As the other method, for the number of a database in an RDB. */
+    public static String place(int database) {
         if (!StandaloneDatabases.isInFile(database)) {
             return Integer.toString(database);
         }

@@ -99,7 +99,7 @@ public final class ContinuousBackup {
         this.access = access;
         this.keep = keep;
         this.news = news;
-        this.journal = new Journal(folder.resolve(MOMENTS));
+        this.journal = journal(folder);
         this.shared = shared(folder);
         this.watch = new SharedWatch(shared, access, news, clock);
         this.patienceNanos = TimeUnit.MILLISECONDS.toNanos(access.timeoutMs());

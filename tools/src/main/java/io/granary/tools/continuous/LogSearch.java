@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the recording that contains an offset of a replication log. A log that continues another one has the same content up to the offset
  * at which it took over.
+ *
+ * @param recordings those that are used first come first
  */
-final class LogSearch {
+record LogSearch(Collection<Succession> successions, Collection<Recording> recordings, Ends ends) {
 
     /** Tells the offset at which a recording ends. */
     interface Ends {
@@ -24,17 +26,6 @@ final class LogSearch {
 
     /** A recording and an offset in its log. */
     record Found(Recording recording, long offset) {}
-
-    private final Collection<Succession> successions;
-    private final Collection<Recording> recordings;
-    private final Ends ends;
-
-    /** @param recordings those that are used first come first */
-    LogSearch(Collection<Succession> successions, Collection<Recording> recordings, Ends ends) {
-        this.successions = successions;
-        this.recordings = recordings;
-        this.ends = ends;
-    }
 
     /** Returns null if no recording has this part of the log. */
     @Nullable Found find(Share share) throws IOException {

@@ -1,5 +1,6 @@
 package io.granary.tools.continuous;
 
+import com.google.common.io.MoreFiles;
 import io.granary.persistence.aof.AofException;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.AofManifest.Part;
@@ -73,22 +74,20 @@ final class Recording {
 
     /** The folders of all recordings, oldest first. */
     static List<Path> foldersIn(Path parent) throws IOException {
-        if (!Files.isDirectory(parent)) {
-            return List.of();
-        }
-        try (Stream<Path> folders = Files.list(parent)) {
-            return folders.filter(Files::isDirectory).sorted(Comparator.comparing(Path::getFileName)).toList();
-        }
+        return filesIn(parent).filter(Files::isDirectory).sorted(Comparator.comparing(Path::getFileName)).toList();
+    }
+
+    /** The entries of a directory; none if it does not exist yet. */
+    static Stream<Path> filesIn(Path folder) throws IOException {
+        return Files.isDirectory(folder) ? MoreFiles.listFiles(folder).stream() : Stream.empty();
     }
 
     /** When a file of a recording has changed last, or a new recording without any file has begun. */
     static Instant changed(Path folder) throws IOException {
         Instant latest = Files.getLastModifiedTime(folder).toInstant();
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : files.toList()) {
-                Instant time = Files.getLastModifiedTime(file).toInstant();
-                latest = time.isAfter(latest) ? time : latest;
-            }
+        for (Path file : MoreFiles.listFiles(folder)) {
+            Instant time = Files.getLastModifiedTime(file).toInstant();
+            latest = time.isAfter(latest) ? time : latest;
         }
         return latest;
     }

@@ -9,9 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * The shared users and settings of the cluster over time: a file for each state, whose name is the first second with this state in unix
@@ -83,13 +83,8 @@ final class SharedHistory {
 
     /** The files, oldest first. */
     private List<Path> files() throws IOException {
-        if (!Files.isDirectory(folder)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(folder)) {
-            return files.filter(file -> file.getFileName().toString().matches("\\d{1,12}\\" + SUFFIX))
-                    .sorted((one, two) -> second(one).compareTo(second(two))).toList();
-        }
+        return Recording.filesIn(folder).filter(file -> file.getFileName().toString().matches("\\d{1,12}\\" + SUFFIX))
+                .sorted(Comparator.comparing(SharedHistory::second)).toList();
     }
 
     private static Instant second(Path file) {

@@ -72,7 +72,7 @@ final class Actions {
 
     /** A node that answers, through which a verb finds the cluster. */
     private Address member() throws IOException {
-        return picture.get().nodes().stream().filter(node -> node.problem() == null).map(NodePicture::address).findFirst()
+        return picture.get().answering().stream().map(NodePicture::address).findFirst()
                 .orElseThrow(() -> new IOException("no node of the cluster answers"));
     }
 

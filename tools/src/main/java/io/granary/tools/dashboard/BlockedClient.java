@@ -1,6 +1,5 @@
 package io.granary.tools.dashboard;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -19,12 +18,9 @@ record BlockedClient(String address, String name, String command, long seconds) 
 
     /** The blocked clients in a reply to CLIENT LIST, at most {@link #SHOWN}. */
     static List<BlockedClient> all(String list) {
-        List<BlockedClient> blocked = new ArrayList<>();
-        list.lines().map(BlockedClient::fields).filter(fields -> fields.getOrDefault("flags", "").indexOf(BLOCKED) >= 0)
-                .limit(SHOWN).forEach(fields -> blocked.add(new BlockedClient(fields.getOrDefault("addr", ""),
-                        fields.getOrDefault("name", ""), fields.getOrDefault("cmd", ""),
-                        Long.parseLong(fields.getOrDefault("idle", "0")))));
-        return List.copyOf(blocked);
+        return list.lines().map(BlockedClient::fields).filter(fields -> fields.getOrDefault("flags", "").indexOf(BLOCKED) >= 0)
+                .limit(SHOWN).map(fields -> new BlockedClient(fields.getOrDefault("addr", ""), fields.getOrDefault("name", ""),
+                        fields.getOrDefault("cmd", ""), Long.parseLong(fields.getOrDefault("idle", "0")))).toList();
     }
 
     private static Map<String, String> fields(String line) {

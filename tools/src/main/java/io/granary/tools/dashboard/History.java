@@ -1,6 +1,8 @@
 package io.granary.tools.dashboard;
 
 import com.google.common.collect.EvictingQueue;
+import com.google.common.primitives.Doubles;
+import com.google.common.primitives.Floats;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,12 +26,7 @@ final class History {
     private final Queue<Point> older = EvictingQueue.create(TENS);
 
     synchronized void add(long atMs, Activity activity) {
-        double[] values = activity.values();
-        float[] rounded = new float[values.length];
-        for (int i = 0; i < values.length; i++) {
-            rounded[i] = (float) values[i];
-        }
-        recent.add(new Point(atMs, rounded));
+        recent.add(new Point(atMs, Floats.toArray(Doubles.asList(activity.values()))));
         if (recent.size() >= SECONDS + SAMPLES_PER_MEAN) {
             List<Point> oldest = new ArrayList<>();
             for (int i = 0; i < SAMPLES_PER_MEAN; i++) {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** Counts for some seconds which keys are the busiest, when a user asks for it. */
-final class HotKeySearch implements Route {
+record HotKeySearch(Access access, Supplier<Picture> picture) implements Route {
 
     private static final int SECONDS = 5;
     private static final int SHOWN = 20;
@@ -22,18 +22,9 @@ final class HotKeySearch implements Route {
 
     record Document(int seconds, List<Key> keys, List<String> problems) {}
 
-    private final Access access;
-    private final Supplier<Picture> picture;
-
-    HotKeySearch(Access access, Supplier<Picture> picture) {
-        this.access = access;
-        this.picture = picture;
-    }
-
     @Override
     public Document answer(Map<String, String> parameters) throws IOException {
-        HotKeys found = HotKeys.measure(
-                picture.get().nodes().stream().filter(node -> node.problem() == null).map(NodePicture::address).toList(), access, SECONDS);
+        HotKeys found = HotKeys.measure(picture.get().answering().stream().map(NodePicture::address).toList(), access, SECONDS);
         return new Document(SECONDS, found.keys().stream().limit(SHOWN).map(key -> new Key(
                 Base64.getUrlEncoder().withoutPadding().encodeToString(key.name()), ReadableText.of(key.name(), false),
                 key.node().toString(), key.time(), key.bytesPerSecond())).toList(), found.problems());

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * Finds keys by a pattern on all primaries, one after the other, with SCAN. An answer has the keys that were found within a
  * moment, and the place at which the next request goes on. Pauses between the commands leave the nodes to their clients.
  */
-final class KeySearch implements Route {
+record KeySearch(Access access, Supplier<Picture> picture) implements Route {
 
     private static final int KEYS_PER_ANSWER = 100;
     private static final int KEYS_PER_SCAN = 500;
@@ -53,14 +53,6 @@ final class KeySearch implements Route {
      * @param notice the nodes whose keys are missing because they do not answer
      */
     record Document(List<Key> keys, String after, String notice) {}
-
-    private final Access access;
-    private final Supplier<Picture> picture;
-
-    KeySearch(Access access, Supplier<Picture> picture) {
-        this.access = access;
-        this.picture = picture;
-    }
 
     @Override
     public Document answer(Map<String, String> parameters) throws IOException {

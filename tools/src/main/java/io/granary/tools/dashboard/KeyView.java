@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Shows the value of a key, a part at a time. */
-final class KeyView implements Route {
+record KeyView(Access access, Supplier<Picture> picture) implements Route {
 
     /**
      * @param name the bytes of the key in base64
@@ -22,14 +22,6 @@ final class KeyView implements Route {
     record Document(
             String name, String text, String type, String encoding, long ttlMs, long memory, int slot, int database, String node,
             long length, @Nullable String content, int cut, List<String> columns, List<List<String>> rows, String after) {}
-
-    private final Access access;
-    private final Supplier<Picture> picture;
-
-    KeyView(Access access, Supplier<Picture> picture) {
-        this.access = access;
-        this.picture = picture;
-    }
 
     @Override
     public Document answer(Map<String, String> parameters) throws IOException {

@@ -1,9 +1,10 @@
 package io.granary.tools.dashboard;
 
+import com.google.common.collect.EvictingQueue;
 import java.io.Writer;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
+import java.util.stream.Stream;
 
 /** The last lines that a verb has printed. Like a terminal, it lets a line of progress replace the one before. */
 final class Output extends Writer {
@@ -13,7 +14,7 @@ final class Output extends Writer {
     private static final char ESCAPE = '\u001b';
 
     private final Runnable changed;
-    private final Deque<String> lines = new ArrayDeque<>();
+    private final Queue<String> lines = EvictingQueue.create(LINES_KEPT);
     private final StringBuilder line = new StringBuilder();
     private boolean inSequence;
 
@@ -41,20 +42,15 @@ final class Output extends Writer {
         } else if (each == '\r') {
             line.setLength(0);
         } else if (each == '\n') {
-            lines.addLast(line.toString());
+            lines.add(line.toString());
             line.setLength(0);
-            if (lines.size() > LINES_KEPT) {
-                lines.removeFirst();
-            }
         } else if (line.length() < LINE_CHARACTERS_MAX) {
             line.append(each);
         }
     }
 
     synchronized List<String> lines() {
-        Deque<String> all = new ArrayDeque<>(lines);
-        all.addLast(line.toString());
-        return all.stream().filter(each -> !each.isBlank()).toList();
+        return Stream.concat(lines.stream(), Stream.of(line.toString())).filter(each -> !each.isBlank()).toList();
     }
 
     @Override

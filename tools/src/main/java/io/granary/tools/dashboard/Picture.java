@@ -80,25 +80,28 @@ record Picture(long atMs, Topology topology, List<NodePicture> nodes) {
         return all.withKeys(owners().stream().mapToDouble(NodePicture::keys).sum());
     }
 
+    List<NodePicture> answering() {
+        return nodes.stream().filter(node -> node.problem() == null).toList();
+    }
+
     /** The primaries that answer and own slots. */
     List<NodePicture> owners() {
-        return nodes.stream().filter(node -> node.problem() == null && !node.slots().isEmpty()).toList();
+        return answering().stream().filter(node -> !node.slots().isEmpty()).toList();
     }
 
     /** The slots that move with all their data, each move listed once. */
     List<MigrationJob> migrations() {
         Map<String, MigrationJob> jobs = new LinkedHashMap<>();
-        nodes.stream().filter(node -> node.problem() == null).flatMap(node -> node.sample().migrations().stream())
-                .forEach(job -> jobs.putIfAbsent(job.name(), job));
+        answering().stream().flatMap(node -> node.sample().migrations().stream()).forEach(job -> jobs.putIfAbsent(job.name(), job));
         return List.copyOf(jobs.values());
     }
 
     /** The slots that move key by key, by their targets. */
     Map<String, SlotSet> opened() {
         Map<String, SlotSet> opened = new LinkedHashMap<>();
-        for (NodePicture node : nodes) {
+        for (NodePicture node : answering()) {
             NodeEntry self = node.sample().self();
-            if (node.problem() == null && self != null) {
+            if (self != null) {
                 self.open().forEach(open -> opened.merge(
                         open.importing() ? node.id() : open.peerId(), SlotSet.of(open.slot()), SlotSet::plus));
             }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** The search indexes. Each primary knows all of them, and the documents of the whole cluster. */
-final class SearchIndexes implements Route {
+record SearchIndexes(Access access, Supplier<Picture> picture) implements Route {
 
     private static final double BYTES_PER_MB = 1024 * 1024;
 
@@ -24,14 +24,6 @@ final class SearchIndexes implements Route {
      * @param failures documents that are not in the index because a value does not fit a field
      */
     record Index(String name, String keys, String fields, long documents, double memory, double indexed, long failures) {}
-
-    private final Access access;
-    private final Supplier<Picture> picture;
-
-    SearchIndexes(Access access, Supplier<Picture> picture) {
-        this.access = access;
-        this.picture = picture;
-    }
 
     @Override
     public List<Index> answer(Map<String, String> parameters) throws IOException {

@@ -43,7 +43,7 @@ final class Sizes {
         final List<String> problems = new ArrayList<>();
         final long expected;
         int nodesLeft;
-        boolean stopped;
+        volatile boolean stopped;
 
         Run(long expected, int nodes) {
             this.expected = expected;
@@ -63,14 +63,6 @@ final class Sizes {
             if (problem != null) {
                 problems.add(problem);
             }
-        }
-
-        synchronized void stop() {
-            stopped = true;
-        }
-
-        synchronized boolean isStopped() {
-            return stopped;
         }
 
         synchronized Document document() {
@@ -95,7 +87,7 @@ final class Sizes {
 
     private synchronized Document start() throws IOException {
         Run last = run;
-        if (last != null && last.document().running() && !last.isStopped()) {
+        if (last != null && last.document().running() && !last.stopped) {
             throw new IOException("the keys are being measured already");
         }
         List<NodePicture> owners = picture.get().owners();
@@ -108,7 +100,7 @@ final class Sizes {
     Map<String, Boolean> stop() {
         Run last = run;
         if (last != null) {
-            last.stop();
+            last.stopped = true;
         }
         return Map.of("ok", true);
     }
@@ -132,7 +124,7 @@ final class Sizes {
                     cursor = reply.getFirst().text();
                     measure(now, connection, database, reply.get(1).items());
                     Thread.sleep(PAUSE_MS);
-                } while (!cursor.equals(BEGIN) && !now.isStopped());
+                } while (!cursor.equals(BEGIN) && !now.stopped);
             }
         } catch (IOException e) {
             problem = node.address() + ": " + Reason.of(e);

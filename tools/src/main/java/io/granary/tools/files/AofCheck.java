@@ -1,5 +1,6 @@
 package io.granary.tools.files;
 
+import com.google.common.io.MoreFiles;
 import io.granary.persistence.aof.AofException;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementReader;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Reads all files that the manifest of an append-only file names. */
 public final class AofCheck {
@@ -29,10 +29,7 @@ public final class AofCheck {
     /** @param folder the folder {@code appenddirname} inside of the node's data folder */
     public AofCheck(Path folder) throws IOException {
         this.folder = folder;
-        List<Path> found;
-        try (Stream<Path> files = Files.list(folder)) {
-            found = files.filter(file -> isManifest(String.valueOf(file.getFileName()))).toList();
-        }
+        List<Path> found = MoreFiles.listFiles(folder).stream().filter(file -> isManifest(String.valueOf(file.getFileName()))).toList();
         if (found.size() != 1) {
             throw new IOException(folder + " has " + (found.isEmpty() ? "no manifest" : "several manifests"));
         }
@@ -81,9 +78,8 @@ public final class AofCheck {
             String problem = null;
             boolean torn = false;
             try {
-                boolean more = true;
-                while (more) {
-                    more = reader.next();
+                while (reader.next()) {
+                    // the reader checks each command
                 }
                 torn = reader.torn() != null;
                 problem = reader.torn();

@@ -1,7 +1,6 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.Leftovers;
@@ -58,8 +57,7 @@ final class ApplyCommand implements Callable<Integer> {
         Map<String, Object> facts = verb.facts(survey, leftovers, rest);
         facts.put("slotsDoneBefore", done);
         verb.show(survey, leftovers, rest);
-        verb.requireRoom(survey, rest);
-        new ClusterPromise(survey).requireFitForSlots(rest.targets(), verb.screen()::warn);
+        verb.requireFitTargets(survey, rest);
         verb.carryOut(survey, leftovers, rest, facts);
         verb.screen().print(facts);
         return ExitCode.OK;

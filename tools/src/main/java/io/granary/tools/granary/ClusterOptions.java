@@ -1,10 +1,12 @@
 package io.granary.tools.granary;
 
 import io.granary.node.tls.TlsClient;
+import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Caller;
 import io.granary.tools.client.RedisUri;
+import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.LocalCluster;
 import io.granary.tools.cluster.NodeReport;
@@ -142,8 +144,12 @@ final class ClusterOptions {
         return node.address();
     }
 
-    /** Parses a {@code HOST:PORT} or a {@code redis://} URI that the user has typed. */
     RedisUri uri(String text) {
+        return uri(spec, text);
+    }
+
+    /** Parses a {@code HOST:PORT} or a {@code redis://} URI that the user has typed. */
+    static RedisUri uri(CommandSpec spec, String text) {
         try {
             return RedisUri.isUri(text) ? RedisUri.parse(text) : new RedisUri(Address.parse(text), null, null, false);
         } catch (IllegalArgumentException e) {
@@ -172,6 +178,15 @@ final class ClusterOptions {
         Seeds seeds = seeds(words);
         Survey survey = seeds.survey(access());
         seeds.requireCluster(survey);
+        return survey;
+    }
+
+    /** The members of the {@link #cluster}, for commands that fill it with keys. Each slot must have an owner. */
+    Survey coveredCluster(List<String> words) throws IOException {
+        Survey survey = cluster(words).members();
+        if (survey.coveredSlots() < Slot.COUNT) {
+            throw new ClusterUnhealthy("only " + survey.coveredSlots() + " slots of the cluster have an owner; see granary check");
+        }
         return survey;
     }
 

@@ -2,7 +2,6 @@ package io.granary.tools.granary;
 
 import com.google.common.collect.ImmutableMap;
 import io.granary.node.tls.TlsClient;
-import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.tools.backup.ClosedServer;
@@ -11,7 +10,6 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.RedisUri;
-import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
@@ -86,10 +84,7 @@ final class FollowCommand implements Callable<Integer> {
         Usage.requireStandaloneServer(options.spec(), standaloneServer);
         RedisUri old = options.uri(words.getFirst());
         TlsClient tls = options.tlsFor(old);
-        Survey survey = options.cluster(words.subList(1, words.size())).members();
-        if (survey.coveredSlots() < Slot.COUNT) {
-            throw new ClusterUnhealthy("only " + survey.coveredSlots() + " slots of the cluster have an owner; see granary check");
-        }
+        Survey survey = options.coveredCluster(words.subList(1, words.size()));
         Access access = login.access(old, tls, options.access().timeoutMs());
         if (standby) {
             return standby(old.address(), access, survey).run(dryRun);

@@ -1,13 +1,11 @@
 package io.granary.tools.granary;
 
 import com.google.common.collect.ImmutableMap;
-import io.granary.slots.Slot;
 import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.RedisUri;
-import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.ProgressLine.Amount;
@@ -87,11 +85,7 @@ final class ImportCommand implements Callable<Integer> {
         RedisUri server = options.uri(Objects.requireNonNull(from, "--from is required"));
         Address source = server.address();
         Access sourceAccess = login.access(server, options.tlsFor(server), migrateTimeoutMs + PATIENCE_MS);
-        Survey survey = options.cluster(node).members();
-        if (survey.coveredSlots() < Slot.COUNT) {
-            throw new ClusterUnhealthy(
-                    "only " + survey.coveredSlots() + " slots of the cluster have an owner; see granary check");
-        }
+        Survey survey = options.coveredCluster(node);
         Importing.Style style = new Importing.Style(
                 copy, replace, pipeline, standaloneServer == 0 ? Importing.TO_CLUSTER : standaloneServer - 1);
         MemoryCheck memory = limits.check(survey, options);

@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import com.google.common.collect.ImmutableMap;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.KeysRejectedException;
@@ -31,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** The common part of the commands that move slots. It requires a healthy cluster, and shows, saves and carries out the plan. */
 final class PlanVerb {
@@ -98,11 +100,17 @@ final class PlanVerb {
         }
     }
 
+    /** Requires that the targets have room for their slots, and keep the promise of the cluster. */
+    void requireFitTargets(Survey survey, Plan plan) throws IOException {
+        requireRoom(survey, plan);
+        new ClusterPromise(survey).requireFitForSlots(plan.targets(), screen::warn);
+    }
+
     /**
      * Requires that each target can hold the keys that it gets, if need be by evicting others. Keys that it gives away do not count,
      * because they may leave later.
      */
-    void requireRoom(Survey survey, Plan plan) throws IOException {
+    private void requireRoom(Survey survey, Plan plan) throws IOException {
         List<NodeReport> limited = targets(survey, plan).stream().filter(MemoryLimit::isLimited).toList();
         if (limited.isEmpty()) {
             return;
@@ -158,10 +166,9 @@ final class PlanVerb {
 
     private static String ranges(Move move) {
         int shown = 4;
-        StringBuilder text = new StringBuilder();
-        move.ranges().stream().limit(shown).forEach(range -> text.append(text.isEmpty() ? "" : " ").append(range));
+        String text = move.ranges().stream().limit(shown).map(Object::toString).collect(Collectors.joining(" "));
         int more = move.ranges().size() - shown;
-        return more > 0 ? text + " and " + Table.grouped(more) + " more" : text.toString();
+        return more > 0 ? text + " and " + Table.grouped(more) + " more" : text;
     }
 
     /** The plan as a document for programs and for {@code apply}. */

@@ -1,7 +1,6 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ReplicaExchange;
@@ -86,8 +85,7 @@ final class RebalanceCommand implements Callable<Integer> {
                 ? Rebalance.bySlots(holders, thresholdPercent) : Rebalance.byCosts(holders, costs, thresholdPercent);
         verb.show(survey, leftovers, plan);
         show(verb, survey, holders, costs, plan);
-        verb.requireRoom(survey, plan);
-        new ClusterPromise(survey).requireFitForSlots(plan.targets(), verb.screen()::warn);
+        verb.requireFitTargets(survey, plan);
         survey.voters().beforeShrinkingTo(plan.after(holders).values().stream().filter(slots -> !slots.isEmpty()).count())
                 .ifPresent(verb.screen()::warn);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);

@@ -2,7 +2,6 @@ package io.granary.tools.granary;
 
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
-import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.Leftovers;
@@ -70,8 +69,7 @@ final class ReshardCommand implements Callable<Integer> {
         List<Holder> givers = sources.stream().map(source -> holder(source, leftovers)).toList();
         Plan plan = ranges == null ? Reshard.slots(givers, receiver, slots) : rangesPlan(givers, receiver, ranges);
         verb.show(survey, leftovers, plan);
-        verb.requireRoom(survey, plan);
-        new ClusterPromise(survey).requireFitForSlots(plan.targets(), verb.screen()::warn);
+        verb.requireFitTargets(survey, plan);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         verb.keep(facts, planning);
         if (plan.isEmpty()) {

@@ -36,7 +36,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code granary up}: starts a cluster on this machine, or the stopped nodes of an existing one. */
@@ -341,12 +340,7 @@ final class UpCommand implements Callable<Integer> {
         if (!copy.isUnfinished() && !LocalCluster.existing(data.path()).nodes().isEmpty()) {
             throw new IOException(data.path() + " has a cluster already; use a new directory with --data");
         }
-        RedisUri cluster;
-        try {
-            cluster = RedisUri.isUri(from) ? RedisUri.parse(from) : new RedisUri(Address.parse(from), null, null, false);
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
-        }
+        RedisUri cluster = ClusterOptions.uri(spec, from);
         credentials.add(cluster);
         copy.take(cluster.address(), credentials.access(COPY_MS_MAX));
     }

@@ -26,8 +26,7 @@ final class WordOrder implements IParameterPreprocessor {
     /** The first word is on top of the stack. */
     @Override
     public boolean preprocess(Stack<String> words, CommandSpec granary, ArgSpec argument, Map<String, Object> info) {
-        List<String> ordered = new ArrayList<>(words);
-        Collections.reverse(ordered);
+        List<String> ordered = new ArrayList<>(words.reversed());
         verbFirst(ordered, granary.subcommands());
         CommandLine verb = ordered.isEmpty() ? null : granary.subcommands().get(ordered.getFirst());
         if (verb != null && verb.getCommandName().equals("call")) {
@@ -37,9 +36,8 @@ final class WordOrder implements IParameterPreprocessor {
             ordered.addAll(separated);
         }
         nameHelp(ordered);
-        Collections.reverse(ordered);
         words.clear();
-        words.addAll(ordered);
+        words.addAll(ordered.reversed());
         return false;
     }
 

@@ -5,12 +5,12 @@ import com.google.common.collect.ImmutableMap;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
-import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.backup.DiskOutput;
 import io.granary.tools.backup.JsonFile;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.compare.Key;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -204,22 +204,12 @@ public final class Surplus {
             OutputStream out = new BufferedOutputStream(file);
             keys.forEach((database, name, exists) -> {
                 (exists ? changed : deleted)[0]++;
-                out.write(((exists ? "changed\t" : "deleted\t") + text(database) + "\t" + CliText.of(new Frame.Bulk(name)) + "\n")
+                out.write(((exists ? "changed\t" : "deleted\t") + Key.place(database) + "\t" + CliText.of(new Frame.Bulk(name)) + "\n")
                         .getBytes(StandardCharsets.US_ASCII));
             });
             out.flush();
             file.sync();
         }
         return new Result(changed[0], deleted[0], List.copyOf(gaps));
-    }
-
-    /** {@code 0}, or {@code standalone-1/0} for database 0 of the first standalone server. */
-    private static String text(int database) {
-        if (!StandaloneDatabases.isInFile(database)) {
-            return Integer.toString(database);
-        }
-        int index = StandaloneDatabases.fromFile(database);
-        int server = StandaloneDatabases.serverOf(index);
-        return "standalone-" + (server + 1) + "/" + (index - StandaloneDatabases.firstOfServer(server));
     }
 }
