@@ -70,11 +70,6 @@ public final class Backup {
      */
     public record Part(Path file, SlotSet slots, boolean arriving) {
 
-        /** The keys of slots that the node of the file owned. */
-        public Part(Path file, SlotSet slots) {
-            this(file, slots, false);
-        }
-
         /** Checks the file first. */
         public static Part checked(Path file, SlotSet slots, boolean arriving) throws IOException {
             RdbFile.check(file);

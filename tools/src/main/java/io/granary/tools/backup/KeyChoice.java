@@ -24,12 +24,7 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standalo
     public static final int SAME_PLACE = -1;
 
     /** All keys, with the names that they had. */
-    public static final KeyChoice ALL = of(SlotSet.ALL);
-
-    /** All keys of some slots, with the names that they had. */
-    public static KeyChoice of(SlotSet slots) {
-        return new KeyChoice(slots, Glob.of("*", false), "", SAME_PLACE);
-    }
+    public static final KeyChoice ALL = new KeyChoice(SlotSet.ALL, Glob.of("*", false), "", SAME_PLACE);
 
     /** @param pattern as for the command KEYS */
     public static KeyChoice of(SlotSet slots, String pattern, String prefix) {

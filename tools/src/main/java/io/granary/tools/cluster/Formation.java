@@ -39,11 +39,6 @@ public final class Formation {
     private final Access access;
     private final Consumer<String> progress;
 
-    /** @param replicasEach how many replicas every primary gets, as far as there are nodes */
-    public Formation(List<Address> nodes, int replicasEach, Access access) {
-        this(nodes, Placement.of(nodes, Map.of(), replicasEach), access, _ -> {});
-    }
-
     /** @param progress is called with a description of each step */
     public Formation(List<Address> nodes, Placement placement, Access access, Consumer<String> progress) {
         this.nodes = List.copyOf(nodes);

@@ -218,11 +218,6 @@ public final class LocalCluster {
         }
     }
 
-    /** As the other method, with as many standalone servers as before. */
-    public LocalCluster start(Path launcher, Deadline deadline) throws IOException {
-        return start(launcher, 0, deadline);
-    }
-
     private void start(Path launcher, List<Integer> sharedPorts, Deadline deadline, Map<LocalNode, Process> started) throws IOException {
         boolean resumed = nodes.stream().allMatch(LocalNode::isMember);
         for (LocalNode node : nodes) {

@@ -2,7 +2,6 @@ package io.granary.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +15,6 @@ class KeyChoiceTest {
     }
 
     private static boolean contains(String key) {
-        return KeyChoice.of(SlotSet.ALL).contains(0, key.getBytes(StandardCharsets.UTF_8));
+        return KeyChoice.ALL.contains(0, key.getBytes(StandardCharsets.UTF_8));
     }
 }

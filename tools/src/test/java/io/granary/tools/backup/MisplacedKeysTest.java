@@ -126,7 +126,7 @@ final class MisplacedKeysTest {
     private static List<String> restore(TestNode node, Path file, PresentKeys present) throws IOException {
         Survey survey = Survey.of(List.of(new Address("127.0.0.1", node.port())), ACCESS);
         Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, present, MemoryCheck.allowingAll(survey, ACCESS));
-        restoration.run(List.of(new Backup.Part(file, SlotSet.ALL)));
+        restoration.run(List.of(new Backup.Part(file, SlotSet.ALL, false)));
         return restoration.losses();
     }
 

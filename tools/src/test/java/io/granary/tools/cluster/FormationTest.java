@@ -7,6 +7,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +18,8 @@ class FormationTest {
     @Tag("system")
     void slotsOfAFurtherMemberHaveAnOwner() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
-            Formation formation = new Formation(List.of(Address.local(cluster.node(0).port())), 0, Access.within(60_000));
+            List<Address> nodes = List.of(Address.local(cluster.node(0).port()));
+            Formation formation = new Formation(nodes, Placement.of(nodes, Map.of(), 0), Access.within(60_000), _ -> { });
 
             assertThat(formation.form(Deadline.inSeconds(60))).isTrue();
         }

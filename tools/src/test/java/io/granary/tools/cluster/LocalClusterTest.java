@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,8 +50,9 @@ class LocalClusterTest {
 
     private void up() throws IOException {
         Deadline deadline = Deadline.inSeconds(60);
-        cluster.start(launcher, deadline);
-        assertThat(new Formation(cluster.addresses(), REPLICAS_EACH, Access.within(TIMEOUT_MS)).form(deadline)).isTrue();
+        cluster.start(launcher, 0, deadline);
+        Placement placement = Placement.of(cluster.addresses(), Map.of(), REPLICAS_EACH);
+        assertThat(new Formation(cluster.addresses(), placement, Access.within(TIMEOUT_MS), _ -> { }).form(deadline)).isTrue();
     }
 
     @Test
@@ -71,7 +73,7 @@ class LocalClusterTest {
         assertThat(selves.stream().map(NodeEntry::role)).containsExactly("primary", "primary", "replica", "replica");
         assertThat(selves.subList(2, 4).stream().map(NodeEntry::primaryId)).containsExactlyElementsOf(ids.subList(0, 2));
 
-        assertThat(cluster.start(launcher, Deadline.inSeconds(60)).nodes()).isEmpty();
+        assertThat(cluster.start(launcher, 0, Deadline.inSeconds(60)).nodes()).isEmpty();
 
         assertThat(cluster.stop(Deadline.inSeconds(30))).isEqualTo(NODES);
         assertThat(cluster.stop(Deadline.inSeconds(30))).isZero();
@@ -109,12 +111,12 @@ class LocalClusterTest {
     void aNodeThatIsStillEndingIsStartedAgain() throws IOException {
         LocalCluster one = LocalCluster.of(folder.resolve("one"), NodePorts.next(), 1);
         try {
-            assertThat(one.start(launcher, Deadline.inSeconds(60)).nodes()).hasSize(1);
+            assertThat(one.start(launcher, 0, Deadline.inSeconds(60)).nodes()).hasSize(1);
             try (Connection connection = Connection.open(one.addresses().getFirst(), TIMEOUT_MS)) {
                 // it hangs up, and lives for a moment longer
                 assertThatThrownBy(() -> connection.call("SHUTDOWN", "NOSAVE")).isInstanceOf(IOException.class);
             }
-            assertThat(one.start(launcher, Deadline.inSeconds(20)).nodes()).hasSize(1);
+            assertThat(one.start(launcher, 0, Deadline.inSeconds(20)).nodes()).hasSize(1);
         } finally {
             one.stop(Deadline.inSeconds(30));
         }
@@ -126,7 +128,7 @@ class LocalClusterTest {
     void aRunningNodeIsNeverTakenForAStoppedOne() throws IOException {
         cluster = LocalCluster.of(folder.resolve("data"), cluster.firstPort(), 1);
         cluster.configure(new Access(null, "secret", TIMEOUT_MS), _ -> List.of());
-        LocalNode node = cluster.start(launcher, Deadline.inSeconds(60)).nodes().getFirst();
+        LocalNode node = cluster.start(launcher, 0, Deadline.inSeconds(60)).nodes().getFirst();
         ProcessHandle process = node.process().orElseThrow();
         try {
             Path record = node.folder().resolve("node.pid");
@@ -190,7 +192,7 @@ class LocalClusterTest {
         int port = cluster.addresses().getLast().port();
         cluster.configure(Access.within(TIMEOUT_MS), _ -> List.of());
         try (ServerSocket _ = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-            assertThatThrownBy(() -> cluster.start(launcher, Deadline.inSeconds(60)))
+            assertThatThrownBy(() -> cluster.start(launcher, 0, Deadline.inSeconds(60)))
                     .isInstanceOf(IOException.class).hasMessageContaining("port " + port + " is taken");
         }
         for (LocalNode node : cluster.nodes()) {
@@ -207,7 +209,7 @@ class LocalClusterTest {
         Files.writeString(first.configuration(), "no-such-directive yes\n");
         Files.writeString(first.log(), "a line of an earlier start\n");
 
-        assertThatThrownBy(() -> cluster.start(launcher, Deadline.inSeconds(60)))
+        assertThatThrownBy(() -> cluster.start(launcher, 0, Deadline.inSeconds(60)))
                 .isInstanceOf(IOException.class).hasMessageContaining("no-such-directive").hasMessageNotContaining("earlier start");
         assertThat(data).exists();
     }
@@ -224,7 +226,7 @@ class LocalClusterTest {
     @Tag("system")
     void anErrorOfTheNodeArrivesInItsOwnWords() throws IOException {
         LocalCluster one = LocalCluster.of(folder.resolve("one"), cluster.addresses().getFirst().port(), 1);
-        one.start(launcher, Deadline.inSeconds(60));
+        one.start(launcher, 0, Deadline.inSeconds(60));
         try (Connection connection = Connection.open(one.addresses().getFirst(), TIMEOUT_MS)) {
             assertThatThrownBy(() -> connection.call("GET")).isInstanceOf(ErrorReply.class)
                     .hasMessage("ERR wrong number of arguments for 'get' command");

@@ -133,7 +133,7 @@ final class SeveralDatabasesTest {
         source.keys(1).clear();
         Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED,
                 MemoryCheck.allowingAll(survey, ACCESS));
-        restoration.run(List.of(new Backup.Part(backup(folder, 1, 0, 1), SlotSet.ALL)));
+        restoration.run(List.of(new Backup.Part(backup(folder, 1, 0, 1), SlotSet.ALL, false)));
         assertThat(restoration.keys()).isEqualTo(3 * KEYS);
         for (int database = 0; database < 2; database++) {
             int own = database;
@@ -146,7 +146,7 @@ final class SeveralDatabasesTest {
         Survey survey = start(2);
         Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED,
                 MemoryCheck.allowingAll(survey, ACCESS));
-        restoration.run(List.of(new Backup.Part(backup(folder, 2), SlotSet.ALL)));
+        restoration.run(List.of(new Backup.Part(backup(folder, 2), SlotSet.ALL, false)));
         assertThat(restoration.refused()).isEqualTo(KEYS);
         assertThat(restoration.refusedKeys()).isNotEmpty().allMatch(key -> key.contains("the cluster has no database 2"));
     }
