@@ -23,12 +23,8 @@ public sealed interface Contact {
         }
     }
 
-    /**
-     * The node will answer when it has loaded its data.
-     *
-     * @param percent how much it has loaded; empty if it does not tell
-     */
-    record Loading(String percent, String reason) implements Contact {}
+    /** The node will answer when it has loaded its data. */
+    record Loading(String reason) implements Contact {}
 
     /** The node will answer when this problem has ended. */
     record Busy(ProblemCode cause, String reason) implements Contact {}
@@ -68,7 +64,7 @@ public sealed interface Contact {
     static Contact after(ErrorReply error) {
         String text = error.getMessage();
         return switch (error.code()) {
-            case "LOADING" -> new Loading("", text);
+            case "LOADING" -> new Loading(text);
             case "BUSY" -> new Busy(ProblemCode.SCRIPT_BUSY, text);
             case "NOAUTH" -> new LockedOut(Lock.NO_PASSWORD, "asks for a password: -a, or GRANARY_PASSWORD");
             case "WRONGPASS" -> new LockedOut(Lock.WRONG_PASSWORD, text);

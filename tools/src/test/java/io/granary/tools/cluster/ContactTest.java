@@ -3,7 +3,6 @@ package io.granary.tools.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.problem.ProblemCode;
-import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Contact.Lock;
@@ -27,7 +26,7 @@ class ContactTest {
     @Tag("system")
     void theWordsDoNotDecideWhichPrimaryFixGivesUp(String words) throws IOException {
         assertThat(givenUp(Contact.after(new IOException(words), ACCESS))).containsExactly(Reports.id(2));
-        for (Contact running : List.of(new Contact.Loading("", words), new Contact.Busy(ProblemCode.SCRIPT_BUSY, words),
+        for (Contact running : List.of(new Contact.Loading(words), new Contact.Busy(ProblemCode.SCRIPT_BUSY, words),
                 new Contact.LockedOut(Lock.CERTIFICATE, words), new Contact.Refused(words))) {
             assertThat(givenUp(running)).as(running.toString()).isEmpty();
         }
