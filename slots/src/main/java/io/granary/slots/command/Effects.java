@@ -238,6 +238,14 @@ public final class Effects implements AutoCloseable {
         return arg(request.bytes(), request.offset(i), request.length(i));
     }
 
+    /** Adds the arguments of a request from {@code first} up to the one before {@code behind}. */
+    public Effects args(Request request, int first, int behind) {
+        for (int i = first; i < behind; i++) {
+            arg(request, i);
+        }
+        return this;
+    }
+
     /**
      * Adds bytes as an argument. If there are {@value #REFERRED_BYTES_MIN} or more, they must not change until the unit is
      * written.

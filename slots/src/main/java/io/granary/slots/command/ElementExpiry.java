@@ -10,6 +10,21 @@ public final class ElementExpiry {
 
     private ElementExpiry() {}
 
+    /** Whether an argument is EX, PX, EXAT or PXAT. */
+    public static boolean isOption(SlotCall call, int arg) {
+        return call.is(arg, "EX") || call.is(arg, "EXAT") || call.is(arg, "PX") || call.is(arg, "PXAT");
+    }
+
+    /** The expiry that such an option and the next argument give, as unix time in milliseconds. */
+    public static long ofOption(SlotCall call, int arg) {
+        if (arg + 1 == call.argc()) {
+            throw Errors.err("missing expire time");
+        }
+        long unitMs = call.is(arg, "EX") || call.is(arg, "EXAT") ? 1000 : 1;
+        long baseMs = call.is(arg, "EX") || call.is(arg, "PX") ? call.nowMs() : 0;
+        return ms(call, arg + 1, unitMs, baseMs);
+    }
+
     /**
      * The expiry as unix time in milliseconds.
      *

@@ -67,6 +67,9 @@ public record ExpiryConditions(@Nullable String condition, boolean onlyExpiring,
      * @param refusal the error for a number that is not positive, or does not fit into 32 bits
      */
     public static int elements(SlotCall call, int arg, int together, CommandException refusal) {
+        if (arg == call.argc()) {
+            throw Errors.wrongArity(call.request().toText(0).toLowerCase(Locale.ROOT));
+        }
         long count = Arguments.integer(call.request(), arg, refusal);
         if (count <= 0 || count > Integer.MAX_VALUE) {
             throw refusal;

@@ -76,10 +76,7 @@ public final class FieldOptionCommands {
         if (call.changes() > 0) {
             call.alsoChanged(call.store(), 1, "hdel");
             if (call.recording()) {
-                Effects effects = call.rewrite(2 + fields.count()).arg("HDEL").arg(call.request(), 1);
-                for (int i = 0; i < fields.count(); i++) {
-                    effects.arg(call.request(), fields.field(i));
-                }
+                call.rewrite(2 + fields.count()).arg("HDEL").arg(call.request(), 1).args(call.request(), fields.first(), fields.end());
             }
         }
         MemberFamily.removeIfEmpty(call, 1, hash);
@@ -187,7 +184,7 @@ public final class FieldOptionCommands {
         int done = 0;
         try {
             hash.expect(fields.count(), HashCommands.longest(call.request(), fields.first()), call.settings().limits());
-            if (option.given() && !option.word()) {
+            if (option.hasTime()) {
                 hash.addExpiries();
             }
             for (; done < fields.count(); done++) {
@@ -208,7 +205,7 @@ public final class FieldOptionCommands {
         }
         note(call, fields);
         call.alsoChanged(call.store(), 1, "hset");
-        if (option.given() && !option.word()) {
+        if (option.hasTime()) {
             note(call, fields);
             call.alsoChanged(call.store(), 1, option.isPast(call) ? "hdel" : "hexpire");
         }
@@ -225,11 +222,8 @@ public final class FieldOptionCommands {
     }
 
     private static boolean allAre(SlotCall call, @Nullable HashValue hash, FieldArguments fields, boolean present) {
-        Request request = call.request();
         for (int i = 0; i < fields.count(); i++) {
-            int arg = fields.field(i);
-            boolean found = hash != null && hash.find(request.bytes(), request.offset(arg), request.length(arg))
-                    && !call.isPast(hash.expiryMs());
+            boolean found = hash != null && MemberFamily.findLive(call, hash, fields.field(i));
             if (found != present) {
                 return false;
             }
@@ -253,26 +247,20 @@ public final class FieldOptionCommands {
     }
 
     private static void repeatSet(SlotCall call, FieldExpiryOption option, FieldArguments fields) {
-        Request request = call.request();
-        if (option.word() || option.isPast(call)) {
-            // HSET would remove the expiries on replicas. So each field is replicated separately, with its expiry or as a deletion.
-            repeatWhole(call, option, fields);
+        if (option.word()) {
+            repeatWithExpiries(call, fields);
             return;
         }
-        Effects effects = call.rewrite(2 + 2 * fields.count()).arg("HSET").arg(request, 1);
-        for (int i = 0; i < fields.count(); i++) {
-            effects.arg(request, fields.field(i)).arg(request, fields.field(i) + 1);
+        if (!option.isPast(call)) {
+            call.rewrite(2 + (2 * fields.count())).arg("HSET").arg(call.request(), 1).args(call.request(), fields.first(), fields.end());
         }
         if (option.given()) {
             repeatExpiry(call, option, fields);
         }
     }
 
-    private static void repeatWhole(SlotCall call, FieldExpiryOption option, FieldArguments fields) {
-        if (option.isPast(call)) {
-            repeatExpiry(call, option, fields);
-            return;
-        }
+    /** HSET would remove the expiries on replicas. So each field is replicated separately, with its expiry. */
+    private static void repeatWithExpiries(SlotCall call, FieldArguments fields) {
         HashValue hash = HashValue.toWrite(call, 1);
         Request request = call.request();
         for (int i = 0; hash != null && i < fields.count(); i++) {

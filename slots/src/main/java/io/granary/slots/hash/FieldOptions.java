@@ -1,10 +1,10 @@
 package io.granary.slots.hash;
 
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExpiryConditions;
 import io.granary.slots.command.SlotCall;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of HGETEX or HSETEX behind the key. They may come in any order. As in Valkey, an option may be repeated. */
@@ -61,10 +61,14 @@ final class FieldOptions {
     /** Reads the fields or the expiry that begin at an argument. Returns the argument behind them. */
     private int fieldsOrExpiry(int arg, int step, String word) {
         if (call.is(arg, "FIELDS")) {
-            fields = fieldsAt(arg, step);
+            if (fields != null) {
+                throw SECOND_FIELDS;
+            }
+            fields = new FieldArguments(arg + 2, ExpiryConditions.elements(call, arg + 1, step, WRONG_NUMBER), step);
             return fields.end();
         }
-        if (!FieldExpiryOption.isAt(call, arg, word)) {
+        boolean isWord = call.is(arg, word);
+        if (!isWord && !ElementExpiry.isOption(call, arg)) {
             throw Errors.err("unknown argument: " + Errors.text(call.request(), arg));
         }
         String option = call.request().toText(arg);
@@ -72,18 +76,8 @@ final class FieldOptions {
             throw Errors.err("Only one of EX, PX, EXAT, PXAT or " + word + " arguments can be specified");
         }
         expiryOption = option;
-        expiry = FieldExpiryOption.at(call, arg, word);
-        return expiry.next();
-    }
-
-    private FieldArguments fieldsAt(int arg, int step) {
-        if (fields != null) {
-            throw SECOND_FIELDS;
-        }
-        if (arg + 1 == call.argc()) {
-            throw Errors.wrongArity(call.request().toText(0).toLowerCase(Locale.ROOT));
-        }
-        return new FieldArguments(arg + 2, ExpiryConditions.elements(call, arg + 1, step, WRONG_NUMBER), step);
+        expiry = new FieldExpiryOption(true, isWord, isWord ? HashValue.NO_EXPIRY : ElementExpiry.ofOption(call, arg));
+        return arg + (isWord ? 1 : 2);
     }
 
     FieldArguments fields() {

@@ -54,14 +54,10 @@ public abstract class Addition<T extends ExpiringMembers> {
         call.reply().integer(1);
     }
 
-    private boolean has(T members, int arg) {
-        return members.find(request.bytes(), request.offset(arg), request.length(arg)) && !call.isPast(members.expiryMs());
-    }
-
     private boolean isMet(@Nullable T members) {
         int present = 0;
         for (int arg = first; members != null && arg < end; arg += together) {
-            present += has(members, arg) ? 1 : 0;
+            present += MemberFamily.findLive(call, members, arg) ? 1 : 0;
         }
         return present == ("MXX".equals(options.condition()) ? options.count() : 0);
     }
@@ -90,7 +86,7 @@ public abstract class Addition<T extends ExpiringMembers> {
                 call.changedMany(1);
             }
         } catch (MemoryExhaustedException full) {
-            boolean present = has(members, arg);
+            boolean present = MemberFamily.findLive(call, members, arg);
             report(members, arg);
             if (present) {
                 repeatPart(members, arg);

@@ -4,7 +4,6 @@ import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExpiryConditions;
 import io.granary.slots.command.SlotCall;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,15 +21,38 @@ public record AdditionOptions(@Nullable String condition, long expiryMs, boolean
 
     /** @param together the number of arguments for each member */
     public static AdditionOptions of(SlotCall call, int together) {
-        Reader reader = new Reader(call, together);
-        int arg = FIRST;
-        while (arg < call.argc()) {
-            arg = reader.read(arg);
+        String condition = null;
+        long expiryMs = ExpiringMembers.NO_EXPIRY;
+        boolean keepsExpiries = false;
+        int first = 0;
+        int count = 0;
+        for (int arg = FIRST; arg < call.argc(); arg++) {
+            if (call.is(arg, "MEMBERS")) {
+                if (first > 0) {
+                    throw Errors.err("MEMBERS keyword specified multiple times");
+                }
+                count = ExpiryConditions.elements(call, arg + 1, together, Errors.err("invalid number of members"));
+                first = arg + 2;
+                arg = first + (count * together) - 1;
+            } else if (ElementExpiry.isOption(call, arg) || call.is(arg, "KEEPTTL")) {
+                if (keepsExpiries || expiryMs != ExpiringMembers.NO_EXPIRY) {
+                    throw Errors.err("Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
+                }
+                keepsExpiries = call.is(arg, "KEEPTTL");
+                expiryMs = keepsExpiries ? ExpiringMembers.NO_EXPIRY : ElementExpiry.ofOption(call, arg++);
+            } else if (call.is(arg, "MNX") || call.is(arg, "MXX")) {
+                if (condition != null) {
+                    throw Errors.err("Only one of MXX or MNX arguments can be specified");
+                }
+                condition = call.is(arg, "MNX") ? "MNX" : "MXX";
+            } else {
+                throw Errors.err("unknown argument: " + call.request().toText(arg));
+            }
         }
-        if (reader.first < 0) {
+        if (first == 0) {
             throw Errors.err("missing MEMBERS argument");
         }
-        return new AdditionOptions(reader.condition, reader.expiryMs, reader.keepsExpiries, reader.first, reader.count);
+        return new AdditionOptions(condition, expiryMs, keepsExpiries, first, count);
     }
 
     /** Whether the members get an expiry. */
@@ -41,68 +63,5 @@ public record AdditionOptions(@Nullable String condition, long expiryMs, boolean
     /** Whether the expiry has passed, so that the members are removed. */
     public boolean isPast(SlotCall call) {
         return expires() && expiryMs <= call.nowMs() && call.mayRemoveExpired();
-    }
-
-    private static final class Reader {
-
-        private final SlotCall call;
-        private final int together;
-        private @Nullable String condition;
-        private long expiryMs = ExpiringMembers.NO_EXPIRY;
-        private boolean keepsExpiries;
-        private int first = -1;
-        private int count;
-
-        Reader(SlotCall call, int together) {
-            this.call = call;
-            this.together = together;
-        }
-
-        /** Reads an option. Returns the argument behind it. */
-        int read(int arg) {
-            if (call.is(arg, "MEMBERS")) {
-                return members(arg);
-            }
-            boolean seconds = call.is(arg, "EX") || call.is(arg, "EXAT");
-            boolean relative = call.is(arg, "EX") || call.is(arg, "PX");
-            if (seconds || relative || call.is(arg, "PXAT")) {
-                requireNoExpiry();
-                if (arg + 1 == call.argc()) {
-                    throw Errors.err("missing expire time");
-                }
-                expiryMs = ElementExpiry.ms(call, arg + 1, seconds ? 1000 : 1, relative ? call.nowMs() : 0);
-                return arg + 2;
-            }
-            if (call.is(arg, "KEEPTTL")) {
-                requireNoExpiry();
-                keepsExpiries = true;
-            } else if (call.is(arg, "MNX") || call.is(arg, "MXX")) {
-                if (condition != null) {
-                    throw Errors.err("Only one of MXX or MNX arguments can be specified");
-                }
-                condition = call.is(arg, "MNX") ? "MNX" : "MXX";
-            } else {
-                throw Errors.err("unknown argument: " + call.request().toText(arg));
-            }
-            return arg + 1;
-        }
-
-        private void requireNoExpiry() {
-            if (keepsExpiries || expiryMs != ExpiringMembers.NO_EXPIRY) {
-                throw Errors.err("Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
-            }
-        }
-
-        private int members(int arg) {
-            if (first >= 0) {
-                throw Errors.err("MEMBERS keyword specified multiple times");
-            }
-            if (arg + 1 == call.argc()) {
-                throw Errors.wrongArity(call.request().toText(0).toLowerCase(Locale.ROOT));
-            }
-            count = ExpiryConditions.elements(call, arg + 1, together, Errors.err("invalid number of members"));
-            first = arg + 2;
-            return first + count * together;
-        }
     }
 }

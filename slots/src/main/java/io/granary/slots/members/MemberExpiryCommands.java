@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 /** The commands that set, read and remove the expiries of members. They do the same in each family. */
 public final class MemberExpiryCommands {
 
-    private static final String COMPLEXITY = "O(N) where N is the number of specified members";
-
     private static final int TIME = 2;
     private static final int NO_MEMBER = -2;
     private static final int NO_EXPIRY = -1;
@@ -42,44 +40,48 @@ public final class MemberExpiryCommands {
     }
 
     public List<Command<SlotCall>> table() {
+        String members = family.element() + "s";
         return Command.family(
                 family.group(),
-            setting("EXPIRE", "seconds", "Sets the expiry of members in seconds.", call -> expire(call, 1000, call.nowMs())),
-            setting("PEXPIRE", "milliseconds", "Sets the expiry of members in milliseconds.",
+            setting("EXPIRE", "seconds", "Sets the expiry of " + members + " in seconds.", call -> expire(call, 1000, call.nowMs())),
+            setting("PEXPIRE", "milliseconds", "Sets the expiry of " + members + " in milliseconds.",
                     call -> expire(call, 1, call.nowMs())),
-            setting("EXPIREAT", "unix-time-seconds", "Sets the expiry of members to a Unix timestamp in seconds.",
+            setting("EXPIREAT", "unix-time-seconds", "Sets the expiry of " + members + " to a Unix timestamp in seconds.",
                     call -> expire(call, 1000, 0)),
-            setting("PEXPIREAT", "unix-time-milliseconds", "Sets the expiry of members to a Unix timestamp in milliseconds.",
+            setting("PEXPIREAT", "unix-time-milliseconds", "Sets the expiry of " + members + " to a Unix timestamp in milliseconds.",
                     call -> expire(call, 1, 0)),
-            reading("TTL", "Returns the time to live of members in seconds.",
+            reading("TTL", "Returns the time to live of " + members + " in seconds.",
                     call -> tell(call, expiryMs -> (expiryMs + 999 - call.nowMs()) / 1000)),
-            reading("PTTL", "Returns the time to live of members in milliseconds.",
+            reading("PTTL", "Returns the time to live of " + members + " in milliseconds.",
                     call -> tell(call, expiryMs -> expiryMs - call.nowMs())),
-            reading("EXPIRETIME", "Returns the expiry of members as a Unix timestamp in seconds.",
+            reading("EXPIRETIME", "Returns the expiry of " + members + " as a Unix timestamp in seconds.",
                     call -> tell(call, expiryMs -> (expiryMs + 999) / 1000)),
-            reading("PEXPIRETIME", "Returns the expiry of members as a Unix timestamp in milliseconds.",
+            reading("PEXPIRETIME", "Returns the expiry of " + members + " as a Unix timestamp in milliseconds.",
                     call -> tell(call, expiryMs -> expiryMs)),
-            Command.of(family.command("PERSIST"), "key MEMBERS <nummembers member [member ...]>", (SlotCall call) -> persist(call))
-                    .doc(family.since(), COMPLEXITY, "Removes the expiry of members.")
-                    .flags(WRITE, FAST)
-                    .keys(RW, UPDATE)
-                    .since(FeatureLevel.V0_6_0));
+            writing("PERSIST", "key", "Removes the expiry of " + members + ".", this::persist));
     }
 
     private Command<SlotCall> setting(String name, String time, String summary, Body<SlotCall> body) {
-        return Command.of(family.command(name),
-                "key " + time + " [NX | XX | GT | LT] MEMBERS <nummembers member [member ...]>", body)
-                .doc(family.since(), COMPLEXITY, summary)
-                .flags(WRITE, DENYOOM, FAST)
-                .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0);
+        Command<SlotCall> row = writing(name, "key " + time + " [NX | XX | GT | LT]", summary, body);
+        return family.isHash() ? row : row.flags(DENYOOM);
+    }
+
+    private Command<SlotCall> writing(String name, String arguments, String summary, Body<SlotCall> body) {
+        Command<SlotCall> row = command(name, arguments, summary, body).flags(WRITE, FAST).keys(RW, UPDATE);
+        // Redis 7.4 has the commands only for hashes
+        return family.isHash() ? row : row.since(FeatureLevel.V0_6_0);
     }
 
     private Command<SlotCall> reading(String name, String summary, Body<SlotCall> body) {
-        return Command.of(family.command(name), "key MEMBERS <nummembers member [member ...]>", body)
-                .doc(family.since(), COMPLEXITY, summary)
-                .flags(READONLY, FAST)
-                .keys(RO, ACCESS);
+        return command(name, "key", summary, body).flags(READONLY, FAST).keys(RO, ACCESS);
+    }
+
+    /** @param arguments the synopsis before the members */
+    private Command<SlotCall> command(String name, String arguments, String summary, Body<SlotCall> body) {
+        String member = family.element();
+        String synopsis = arguments + " " + family.keyword() + " <num" + member + "s " + member + " [" + member + " ...]>";
+        return Command.of(family.command(name), synopsis, body)
+                .doc(family.since(), "O(N) where N is the number of specified " + member + "s", summary);
     }
 
     // -- SEXPIRE
@@ -90,7 +92,7 @@ public final class MemberExpiryCommands {
      * @param unitMs the unit of the time in the request
      * @param baseMs the time from which it counts
      */
-    public void expire(SlotCall call, long unitMs, long baseMs) {
+    private void expire(SlotCall call, long unitMs, long baseMs) {
         ExpiringMembers members = family.toWrite(call, 1);
         long expiryMs = ElementExpiry.ms(call, TIME, unitMs, baseMs);
         ExpiryConditions conditions = ExpiryConditions.of(call, family.element());
@@ -140,7 +142,7 @@ public final class MemberExpiryCommands {
 
     private int expire(SlotCall call, ExpiringMembers members, int arg, long expiryMs, ExpiryConditions conditions) {
         Request request = call.request();
-        if (!members.find(request.bytes(), request.offset(arg), request.length(arg)) || call.isPast(members.expiryMs())) {
+        if (!MemberFamily.findLive(call, members, arg)) {
             return NO_MEMBER;
         }
         if (!conditions.areMet(members.expiryMs(), expiryMs)) {
@@ -179,13 +181,11 @@ public final class MemberExpiryCommands {
     // -- STTL, SPERSIST
 
     /** Replies the expiries. {@code form} converts each from unix time in milliseconds to the number that the command replies. */
-    public void tell(SlotCall call, LongUnaryOperator form) {
+    private void tell(SlotCall call, LongUnaryOperator form) {
         ExpiringMembers members = family.toRead(call, 1);
         call.reply().array(family.count(call));
-        Request request = call.request();
         for (int arg = 4; arg < call.argc(); arg++) {
-            if (members == null || !members.find(request.bytes(), request.offset(arg), request.length(arg))
-                    || call.isPast(members.expiryMs())) {
+            if (members == null || !MemberFamily.findLive(call, members, arg)) {
                 call.reply().integer(NO_MEMBER);
             } else {
                 long expiryMs = members.expiryMs();
@@ -194,7 +194,7 @@ public final class MemberExpiryCommands {
         }
     }
 
-    public void persist(SlotCall call) {
+    private void persist(SlotCall call) {
         ExpiringMembers members = family.toWrite(call, 1);
         call.reply().array(family.count(call));
         int arg = 4;
@@ -229,7 +229,7 @@ public final class MemberExpiryCommands {
 
     private int persist(SlotCall call, ExpiringMembers members, int arg) {
         Request request = call.request();
-        if (!members.find(request.bytes(), request.offset(arg), request.length(arg)) || call.isPast(members.expiryMs())) {
+        if (!MemberFamily.findLive(call, members, arg)) {
             return NO_MEMBER;
         }
         if (members.expiryMs() == ExpiringMembers.NO_EXPIRY) {

@@ -147,6 +147,12 @@ public abstract class MemberFamily {
 
     // -- expired members, which only a primary removes
 
+    /** Finds the member in an argument, unless it has expired. */
+    public static boolean findLive(SlotCall call, ExpiringMembers members, int arg) {
+        Request request = call.request();
+        return members.find(request.bytes(), request.offset(arg), request.length(arg)) && !call.isPast(members.expiryMs());
+    }
+
     /**
      * Removes the member in an argument if it has expired, also on replicas. A command that adds members calls this method first,
      * because it would otherwise find the old member there.

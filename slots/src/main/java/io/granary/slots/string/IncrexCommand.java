@@ -11,6 +11,7 @@ import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExtendedDouble;
 import io.granary.slots.command.Group;
@@ -80,7 +81,7 @@ public final class IncrexCommand {
                 onlyWithoutExpiry = true;
             } else if (call.is(i, "PERSIST") && !persists && expiryArg == 0 && !onlyWithoutExpiry) {
                 persists = true;
-            } else if (isExpiry(i) && more && expiryArg == 0 && !persists) {
+            } else if (ElementExpiry.isOption(call, i) && more && expiryArg == 0 && !persists) {
                 expiryOption = i;
                 expiryArg = ++i;
             } else {
@@ -96,10 +97,6 @@ public final class IncrexCommand {
             boolean relative = call.is(expiryOption, "EX") || call.is(expiryOption, "PX");
             expiryMs = StringOptions.expiryMs(call, expiryArg, seconds ? 1000 : 1, relative ? call.nowMs() : 0, "increx");
         }
-    }
-
-    private boolean isExpiry(int arg) {
-        return call.is(arg, "EX") || call.is(arg, "PX") || call.is(arg, "EXAT") || call.is(arg, "PXAT");
     }
 
     private void checkBounds() {
