@@ -94,8 +94,7 @@ public final class ArrayKind extends IndexedKind {
             for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {
                 if (at != cursor) {
                     element.read(bytes, Listpack.next(bytes, at));
-                    effects.arg(Long.toUnsignedString(Listpack.integer(bytes, at)))
-                            .argCopy(element.bytes(), element.offset(), element.length());
+                    effects.arg(Long.toUnsignedString(Listpack.integer(bytes, at))).argCopy(element);
                 }
             }
         }

@@ -81,8 +81,7 @@ public final class RingCommands {
         if (found != null && RingResize.isNecessary(found, size)) {
             // all values go to the new array at once, so that a lack of memory changes nothing
             long last = RingResize.replace(call, found, size);
-            call.changedMany(call.argc() - 3L);
-            call.alsoChanged(call.store(), 1, "arring");
+            call.changed(1, "arring", call.argc() - 3L);
             ArrayIndex.reply(call.reply(), last);
             return;
         }

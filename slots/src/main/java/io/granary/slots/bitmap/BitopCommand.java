@@ -8,7 +8,6 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.slots.command.Command;
-import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.GrowingResult;
@@ -79,7 +78,8 @@ public final class BitopCommand {
         } else {
             storeCompressed(call, new CompressedResult(operation, sources, length));
             if (chosen && call.recording()) {
-                repeatCompressed(call);
+                // replicas do not decide by their own directive how the result is stored
+                call.rewrite(call.argc()).arg("BITROAROP").args(call.request(), 1, call.argc());
             }
         }
         call.reply().integer(length);
@@ -97,14 +97,6 @@ public final class BitopCommand {
         long head = result.create(call.store(), GrowingResult.inPlace(call));
         call.replaced(call.store(), formerType, call.attach(call.store(), TARGET, head, CompressedBitmap.KIND, SlotCall.NO_EXPIRY));
         call.changed(TARGET, "set");
-    }
-
-    /** Replicas do not decide by their own directive how the result is stored. */
-    private static void repeatCompressed(SlotCall call) {
-        Effects effects = call.rewrite(call.argc()).arg("BITROAROP");
-        for (int i = 1; i < call.argc(); i++) {
-            effects.arg(call.request(), i);
-        }
     }
 
     private static BitOperation operation(SlotCall call) {

@@ -60,9 +60,7 @@ public final class CompressedBitmapCommands {
         requireStream(call);
         long record = call.lookupWrite(1);
         if (record == SlotStore.NONE || !CompressedBitmap.is(call.store(), record)) {
-            if (record != SlotStore.NONE) {
-                call.requireString(record);
-            }
+            call.requireString(record);
             WrittenBits.compress(call, record, _ -> { });
             call.changed(1, null);
         }

@@ -49,6 +49,12 @@ public abstract class CallChanges extends CallArguments {
         changed(store(), keyArg, event);
     }
 
+    /** As {@link #changed(int, String)}, for so many changes that have one event. */
+    public final void changed(int keyArg, String event, long count) {
+        changes += count;
+        alsoChanged(store(), keyArg, event);
+    }
+
     /** As {@link #changed(int, String)}, for a key in another store of this call's slot. The store may belong to any database. */
     public final void changed(SlotStore keys, int keyArg, @Nullable String event) {
         changes++;
@@ -95,7 +101,7 @@ public abstract class CallChanges extends CallArguments {
     /** Notes that the next event of the key concerns the field in an argument. */
     public final void field(int arg) {
         if (keyspace().events().fieldsWanted()) {
-            fields().add(request(), arg);
+            fields().add(request().bytes(), request().offset(arg), request().length(arg));
         }
     }
 
@@ -256,10 +262,7 @@ public abstract class CallChanges extends CallArguments {
     /** Replicates this call with only its first {@code argc} arguments, if it has changed anything. */
     public final void repeatPart(int argc) {
         if (changes > 0 && recording()) {
-            rewrite(argc);
-            for (int i = 0; i < argc; i++) {
-                effects.arg(request(), i);
-            }
+            rewrite(argc).args(request(), 0, argc);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.granary.slots.command;
 
-import io.granary.resp.Request;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -14,10 +13,6 @@ public final class ChangedFields {
 
     private List<byte[]> fields = new ArrayList<>();
     private long bytes;
-
-    void add(Request request, int arg) {
-        add(request.bytes(), request.offset(arg), request.length(arg));
-    }
 
     public void add(MemorySegment source, long offset, int length) {
         bytes += length + Long.BYTES;

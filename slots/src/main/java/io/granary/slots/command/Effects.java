@@ -290,9 +290,7 @@ public final class Effects implements AutoCloseable {
             refer(request.bytes(), request.offset(0), request.extent());
             endOfLine();
         } else {
-            for (int i = 0; i < request.count(); i++) {
-                arg(request, i);
-            }
+            args(request, 0, request.count());
         }
         return this;
     }
@@ -349,8 +347,7 @@ public final class Effects implements AutoCloseable {
     public Effects elements(MemorySegment bytes, long listpack) {
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
-            element.read(bytes, at);
-            argCopy(element.bytes(), element.offset(), element.length());
+            argCopy(element.read(bytes, at));
         }
         return this;
     }
@@ -363,6 +360,10 @@ public final class Effects implements AutoCloseable {
         end += length;
         endOfLine();
         return this;
+    }
+
+    public Effects argCopy(PackedElement element) {
+        return argCopy(element.bytes(), element.offset(), element.length());
     }
 
     private void refer(MemorySegment source, long offset, long length) {

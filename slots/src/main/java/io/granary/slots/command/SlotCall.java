@@ -15,6 +15,7 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -114,9 +115,9 @@ public class SlotCall extends KeyLookup {
         }
     }
 
-    /** Throws an error if a record is not a string. */
+    /** Throws an error if a look-up has found a record that is not a string. */
     public final void requireString(long record) {
-        if (!isString(record)) {
+        if (record != SlotStore.NONE && !isString(record)) {
             throw Errors.WRONG_TYPE;
         }
     }
@@ -204,6 +205,15 @@ public class SlotCall extends KeyLookup {
     public final void removeEmpty(int keyArg, long record) {
         store().remove(record, hash(keyArg));
         alsoChanged(store(), keyArg, "del");
+    }
+
+    /** Deletes the first key, and replicates its removal in place of this call. */
+    public final void deleteFirstKey(long record, boolean lazily) {
+        store().remove(record, hash(1));
+        changed(1, "del");
+        if (recording()) {
+            rewriteAsDeletion(lazily);
+        }
     }
 
     /**
@@ -329,6 +339,13 @@ public class SlotCall extends KeyLookup {
             scratch = Arena.ofAuto().allocate(bytes);
         }
         return scratch;
+    }
+
+    /** Copies bytes to the start of the {@link #scratch(int)} memory, and returns this memory. */
+    public final MemorySegment scratchCopy(byte[] bytes) {
+        MemorySegment copy = scratch(bytes.length);
+        MemorySegment.copy(bytes, 0, copy, ValueLayout.JAVA_BYTE, 0, bytes.length);
+        return copy;
     }
 
     /** An empty string that the body may fill. The next call with the same number returns the same string. */

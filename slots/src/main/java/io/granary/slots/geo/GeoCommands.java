@@ -67,10 +67,7 @@ public final class GeoCommands {
     /** Replicates ZADD with the scores, as Redis does. */
     private static void rewrite(SlotCall call, int first) {
         Request request = call.request();
-        Effects effects = call.rewrite(first + (call.argc() - first) / STEP * 2).arg("zadd");
-        for (int i = 1; i < first; i++) {
-            effects.arg(request, i);
-        }
+        Effects effects = call.rewrite(first + (call.argc() - first) / STEP * 2).arg("zadd").args(request, 1, first);
         for (int i = first; i < call.argc(); i += STEP) {
             effects.arg(score(call, i)).arg(request, i + 2);
         }

@@ -111,21 +111,16 @@ public final class HashKind implements ValueKind {
         effects.request(store, record, 2 + 2 * fields, "HSET");
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
-            argument(effects, element.read(bytes, at));
-            argument(effects, element.read(bytes, Listpack.next(bytes, at)));
+            effects.argCopy(element.read(bytes, at));
+            effects.argCopy(element.read(bytes, Listpack.next(bytes, at)));
         }
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long expiryMs = Listpack.integer(bytes, Listpack.skip(bytes, at, 2));
             if (expiryMs > 0) {
                 effects.request(store, record, 6, "HPEXPIREAT")
-                        .arg(expiryMs).arg("FIELDS").arg(1);
-                argument(effects, element.read(bytes, at));
+                        .arg(expiryMs).arg("FIELDS").arg(1).argCopy(element.read(bytes, at));
             }
         }
-    }
-
-    private static void argument(Effects effects, PackedElement element) {
-        effects.argCopy(element.bytes(), element.offset(), element.length());
     }
 
     @Override

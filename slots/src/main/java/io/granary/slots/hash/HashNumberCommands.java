@@ -18,7 +18,6 @@ import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -93,8 +92,7 @@ public final class HashNumberCommands {
             throw Errors.NAN_OR_INFINITY;
         }
         byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
-        MemorySegment bytes = call.scratch(text.length);
-        MemorySegment.copy(text, 0, bytes, ValueLayout.JAVA_BYTE, 0, text.length);
+        MemorySegment bytes = call.scratchCopy(text);
         put(call, hash, bytes, text.length, expiryMs);
         call.field(2);
         call.changed(1, "hincrbyfloat");

@@ -17,7 +17,6 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.List;
 
 /**
@@ -75,9 +74,7 @@ public final class ReplacementHash implements AutoCloseable {
 
     /** Sets a field to the value in an argument. */
     public void put(byte[] field, int valueArg) {
-        MemorySegment copy = call.scratch(field.length);
-        MemorySegment.copy(field, 0, copy, ValueLayout.JAVA_BYTE, 0, field.length);
-        put(copy, 0, field.length, valueArg);
+        put(call.scratchCopy(field), 0, field.length, valueArg);
     }
 
     private void put(MemorySegment field, long offset, int length, int valueArg) {
@@ -104,8 +101,7 @@ public final class ReplacementHash implements AutoCloseable {
         Effects effects = call.rewrite(2 + 2 * (int) fields.size()).arg("HSET").arg(call.request(), keyArg);
         HashCursor cursor = fields.cursor();
         while (cursor.next()) {
-            effects.argCopy(cursor.field().bytes(), cursor.field().offset(), cursor.field().length())
-                    .argCopy(cursor.value().bytes(), cursor.value().offset(), cursor.value().length());
+            effects.argCopy(cursor.field()).argCopy(cursor.value());
         }
     }
 

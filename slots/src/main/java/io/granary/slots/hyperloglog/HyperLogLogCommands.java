@@ -65,8 +65,7 @@ public final class HyperLogLogCommands {
         }
         if (changes > 0) {
             stored.store();
-            call.changedMany(changes);
-            call.alsoChanged(call.store(), 1, "pfadd");
+            call.changed(1, "pfadd", changes);
         }
         call.reply().integer(changes > 0 ? 1 : 0);
     }

@@ -9,7 +9,6 @@ import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.slots.command.Command;
-import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
@@ -113,17 +112,10 @@ public final class ExpiryCommands {
         }
         boolean gone = expiredAt(call, record, expiryMs);
         if (call.recording() && !gone && (baseMs != 0 || unitMs != 1)) {
-            recordExpiry(call, expiryMs);
+            // Replicas get an absolute time in milliseconds. The conditions stay in the request, as in Redis.
+            call.rewrite(call.argc()).arg("PEXPIREAT").arg(call.request(), 1).arg(expiryMs).args(call.request(), 3, call.argc());
         }
         call.reply().integer(1);
-    }
-
-    /** Replicates the command with an absolute time in milliseconds. The conditions stay in the request, as in Redis. */
-    private static void recordExpiry(SlotCall call, long expiryMs) {
-        Effects effects = call.rewrite(call.argc()).arg("PEXPIREAT").arg(call.request(), 1).arg(expiryMs);
-        for (int i = 3; i < call.argc(); i++) {
-            effects.arg(call.request(), i);
-        }
     }
 
     private static int conditions(SlotCall call) {
@@ -161,16 +153,11 @@ public final class ExpiryCommands {
 
     /** Sets the expiry of the first key. If the key has already expired, removes it at once and returns true. */
     public static boolean expiredAt(SlotCall call, long record, long expiryMs) {
-        SlotStore keys = call.store();
         if (expiryMs <= call.nowMs() && !call.settings().keepExpired()) {
-            keys.remove(record, call.hash(1));
-            call.changed(1, "del");
-            if (call.recording()) {
-                call.rewriteAsDeletion(call.settings().lazyExpire());
-            }
+            call.deleteFirstKey(record, call.settings().lazyExpire());
             return true;
         }
-        keys.setExpiry(record, call.hash(1), Math.max(0, expiryMs));
+        call.store().setExpiry(record, call.hash(1), Math.max(0, expiryMs));
         call.changed(1, "expire");
         return false;
     }

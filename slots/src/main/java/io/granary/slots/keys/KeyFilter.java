@@ -159,8 +159,7 @@ final class KeyFilter implements StoreVisitor {
             boolean staysLocked = lock.heldByCurrentThread();
             lock.lock();
             try {
-                MemorySegment bytes = call.scratch(each.key.length);
-                MemorySegment.copy(each.key, 0, bytes, ValueLayout.JAVA_BYTE, 0, each.key.length);
+                MemorySegment bytes = call.scratchCopy(each.key);
                 long record = each.store.find(bytes, 0, each.key.length, each.hash);
                 if (record != SlotStore.NONE && call.hasExpired(each.store, record)) {
                     removed |= call.expireNow(each.store, record, each.hash);

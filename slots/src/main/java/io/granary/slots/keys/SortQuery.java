@@ -311,8 +311,7 @@ final class SortQuery implements AutoCloseable {
             int together = (int) Math.min(left, REPEATED_TOGETHER);
             Effects effects = call.rewrite(2 + together).arg("RPUSH").arg(call.request(), storeArg);
             for (int i = 0; i < together && cursor.next(); i++) {
-                PackedElement element = cursor.element();
-                effects.argCopy(element.bytes(), element.offset(), element.length());
+                effects.argCopy(cursor.element());
             }
         }
         call.repeatNotes(storeArg, call.find(call.store(), storeArg));

@@ -160,8 +160,7 @@ public final class ListCommands {
         if (count < size) {
             list.remove(end == ListEnd.LEFT ? 0 : size - count, count);
         }
-        call.changedMany(count);
-        call.alsoChanged(call.store(), keyArg, end.popped);
+        call.changed(keyArg, end.popped, count);
         if (count < size) {
             list.shrink(call.settings().limits());
         } else {

@@ -190,8 +190,7 @@ public final class ListElementCommands {
                 list.remove(last + 1, size - last - 1);
                 removeFirst(call, list, first, last, size);
             }
-            call.changedMany(size - kept);
-            call.alsoChanged(call.store(), 1, "ltrim");
+            call.changed(1, "ltrim", size - kept);
             ListCommands.afterRemoval(call, 1, list);
         }
         call.reply().ok();
@@ -203,8 +202,7 @@ public final class ListElementCommands {
             list.remove(0, first);
         } catch (MemoryExhaustedException full) {
             if (list.size() < size) {
-                call.changedMany(size - list.size());
-                call.alsoChanged(call.store(), 1, "ltrim");
+                call.changed(1, "ltrim", size - list.size());
                 if (call.recording()) {
                     call.rewrite(4).arg("LTRIM").arg(call.request(), 1).arg(0).arg(last);
                 }
@@ -239,8 +237,7 @@ public final class ListElementCommands {
 
     private static boolean reportRemoved(SlotCall call, long removed) {
         if (removed > 0) {
-            call.changedMany(removed);
-            call.alsoChanged(call.store(), 1, "lrem");
+            call.changed(1, "lrem", removed);
         }
         return removed > 0;
     }

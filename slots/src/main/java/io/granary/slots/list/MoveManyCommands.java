@@ -175,7 +175,7 @@ public final class MoveManyCommands {
         Effects effects = call.rewrite(2 + (int) moved).arg(to == ListEnd.LEFT ? "LPUSH" : "RPUSH").arg(call.request(), TARGET);
         ListCursor cursor = movedOf(target, moved, to == ListEnd.LEFT);
         for (long i = 0; i < moved && cursor.next(); i++) {
-            effects.argCopy(cursor.element().bytes(), cursor.element().offset(), cursor.element().length());
+            effects.argCopy(cursor.element());
         }
         if (same && moved == target.size()) {
             // on the replica, the pop has removed the key with all that was set for it

@@ -118,10 +118,7 @@ public abstract class Addition<T extends ExpiringMembers> {
             } else if (options.keepsExpiries()) {
                 effects.arg("KEEPTTL");
             }
-            effects.arg("MEMBERS").arg(arguments / together);
-            for (int i = 0; i < arguments; i++) {
-                effects.arg(request, options.first() + i);
-            }
+            effects.arg("MEMBERS").arg(arguments / together).args(request, options.first(), options.first() + arguments);
         }
     }
 }

@@ -192,8 +192,7 @@ public abstract class MemberFamily {
         do {
             removed = members.expire(call.nowMs(), ExpiringValue.REMOVED_AT_ONCE, member -> {
                 if (call.recording()) {
-                    call.precede(3).arg(removalCommand).arg(call.request(), keyArg)
-                            .argCopy(member.bytes(), member.offset(), member.length());
+                    call.precede(3).arg(removalCommand).arg(call.request(), keyArg).argCopy(member);
                 }
                 call.store().expiredField();
                 if (isHash()) {

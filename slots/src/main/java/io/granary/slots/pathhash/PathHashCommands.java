@@ -111,8 +111,7 @@ public final class PathHashCommands {
             keepPart(call, value, groups, done, event);
             throw full;
         }
-        call.changedMany(done);
-        call.alsoChanged(call.store(), 1, event);
+        call.changed(1, event, done);
         call.reply().ok();
     }
 
@@ -134,8 +133,7 @@ public final class PathHashCommands {
         if (done == 0) {
             return;
         }
-        call.changedMany(done);
-        call.alsoChanged(call.store(), 1, event);
+        call.changed(1, event, done);
         if (call.recording()) {
             Effects effects = call.rewrite((int) (2 + 5 * done)).arg("PHMSET").arg(call.request(), 1);
             long left = done;

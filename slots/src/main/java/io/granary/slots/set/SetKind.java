@@ -139,15 +139,12 @@ public final class SetKind implements ValueKind {
         effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack) / step, "SADD");
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
-            member.read(bytes, at);
-            effects.argCopy(member.bytes(), member.offset(), member.length());
+            effects.argCopy(member.read(bytes, at));
         }
         for (long at = Listpack.first(listpack); step > 1 && !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
             long expiryMs = SetValue.expiry(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
-                member.read(bytes, at);
-                effects.request(store, record, 6, "SPEXPIREAT").arg(expiryMs)
-                        .arg("MEMBERS").arg(1).argCopy(member.bytes(), member.offset(), member.length());
+                effects.request(store, record, 6, "SPEXPIREAT").arg(expiryMs).arg("MEMBERS").arg(1).argCopy(member.read(bytes, at));
             }
         }
     }

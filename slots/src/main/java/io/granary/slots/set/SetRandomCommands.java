@@ -103,8 +103,7 @@ public final class SetRandomCommands {
         call.reply().set(Math.min(count, size));
         if (count >= size) {
             SetCommands.replyMembers(call, set);
-            call.changedMany(size);
-            call.alsoChanged(call.store(), 1, "spop");
+            call.changed(1, "spop", size);
             call.removeEmpty(1, set.record());
             if (call.recording()) {
                 call.rewriteAsDeletion(call.settings().lazyServerDelete());

@@ -88,7 +88,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
                 member.read(names.segment(), at);
                 remove(member.bytes(), member.offset(), member.length());
                 if (call.recording()) {
-                    call.precede(3).arg("SREM").arg(call.request(), keyArg).argCopy(member.bytes(), member.offset(), member.length());
+                    call.precede(3).arg("SREM").arg(call.request(), keyArg).argCopy(member);
                 }
                 call.store().expiredField();
             }

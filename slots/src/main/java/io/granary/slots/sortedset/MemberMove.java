@@ -4,6 +4,7 @@ import io.granary.resp.DoubleText;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.PackedElement;
 import org.jspecify.annotations.Nullable;
@@ -88,17 +89,17 @@ final class MemberMove implements AutoCloseable {
             if (call.recording()) {
                 repeat((int) moved.count());
             }
-            MemberRemoval.removeIfEmpty(call, SOURCE, source);
+            MemberFamily.removeIfEmpty(call, SOURCE, source);
         }
     }
 
     /** Replicates the move with commands of Redis 7.4, unless members expire. */
     private void repeat(int count) {
         Effects removal = call.rewrite(2 + count).arg("ZREM").arg(call.request(), SOURCE);
-        moved.forEach((member, _, _) -> removal.argCopy(member.bytes(), member.offset(), member.length()));
+        moved.forEach((member, _, _) -> removal.argCopy(member));
         Effects addition = call.rewrite(2 + 2 * count).arg("ZADD").arg(call.request(), TARGET);
         moved.forEach((member, score, _) ->
-                addition.arg(DoubleText.of(score)).argCopy(member.bytes(), member.offset(), member.length()));
+                addition.arg(DoubleText.of(score)).argCopy(member));
         moved.forEach((member, _, expiryMs) -> {
             if (expiryMs == PERSISTED) {
                 SortedSetMembers.repeatPersist(call, TARGET, member);

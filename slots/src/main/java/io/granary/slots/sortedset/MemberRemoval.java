@@ -15,8 +15,7 @@ final class MemberRemoval {
      */
     static void remove(SlotCall call, int keyArg, SortedSetValue set, long first, long count, String event) {
         if (count == set.size()) {
-            call.changedMany(count);
-            call.alsoChanged(call.store(), keyArg, event);
+            call.changed(keyArg, event, count);
             call.removeEmpty(keyArg, set.record());
             return;
         }
@@ -24,32 +23,21 @@ final class MemberRemoval {
         try {
             set.removeRanks(first, count);
         } catch (MemoryExhaustedException full) {
-            keepPart(call, keyArg, first, before - set.size(), event);
+            // During a snapshot a removal needs memory, which may run out before the last member. Replicas get the removals so far.
+            long removed = before - set.size();
+            if (removed > 0) {
+                call.changed(keyArg, event, removed);
+                repeat(call, keyArg, first, removed);
+            }
             throw full;
         }
-        call.changedMany(count);
-        call.alsoChanged(call.store(), keyArg, event);
-    }
-
-    /** Replicates the removals that were possible. During a snapshot a removal needs memory, which may run out before the last member. */
-    private static void keepPart(SlotCall call, int keyArg, long first, long removed, String event) {
-        if (removed > 0) {
-            call.changedMany(removed);
-            call.alsoChanged(call.store(), keyArg, event);
-            repeat(call, keyArg, first, removed);
-        }
+        call.changed(keyArg, event, count);
     }
 
     /** Replicates a removal by its ranks, in place of the call. */
     static void repeat(SlotCall call, int keyArg, long first, long count) {
         if (call.recording()) {
             call.rewrite(4).arg("ZREMRANGEBYRANK").arg(call.request(), keyArg).arg(first).arg(first + count - 1);
-        }
-    }
-
-    static void removeIfEmpty(SlotCall call, int keyArg, SortedSetValue set) {
-        if (set.size() == 0) {
-            call.removeEmpty(keyArg, set.record());
         }
     }
 }

@@ -148,8 +148,7 @@ public final class ScoreUpdate {
             throw full;
         }
         if (added + updated > 0) {
-            call.changedMany(added + updated);
-            call.alsoChanged(call.store(), 1, event);
+            call.changed(1, event, added + updated);
         }
     }
 

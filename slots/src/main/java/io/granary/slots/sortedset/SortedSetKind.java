@@ -135,16 +135,12 @@ public final class SortedSetKind implements ValueKind {
         effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack), "ZADD");
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
-            member.read(bytes, at);
-            effects.arg(DoubleText.of(score(bytes, at)));
-            effects.argCopy(member.bytes(), member.offset(), member.length());
+            effects.arg(DoubleText.of(score(bytes, at))).argCopy(member.read(bytes, at));
         }
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long expiryMs = PackedScore.expiryMs(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
-                member.read(bytes, at);
-                effects.request(store, record, 6, "ZPEXPIREAT").arg(expiryMs)
-                        .arg("MEMBERS").arg(1).argCopy(member.bytes(), member.offset(), member.length());
+                effects.request(store, record, 6, "ZPEXPIREAT").arg(expiryMs).arg("MEMBERS").arg(1).argCopy(member.read(bytes, at));
             }
         }
     }

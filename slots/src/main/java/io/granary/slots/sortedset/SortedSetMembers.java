@@ -19,8 +19,7 @@ final class SortedSetMembers extends MemberFamily {
 
     /** Replicates the expiry of a member. Only while the call is recording. */
     static void repeatExpiry(SlotCall call, int keyArg, PackedElement member, long expiryMs) {
-        call.rewrite(6).arg("ZPEXPIREAT").arg(call.request(), keyArg).arg(expiryMs).arg("MEMBERS").arg(1)
-                .argCopy(member.bytes(), member.offset(), member.length());
+        call.rewrite(6).arg("ZPEXPIREAT").arg(call.request(), keyArg).arg(expiryMs).arg("MEMBERS").arg(1).argCopy(member);
     }
 
     /**
@@ -35,8 +34,7 @@ final class SortedSetMembers extends MemberFamily {
         if (!call.recording()) {
             return;
         }
-        call.rewrite(4).arg("ZADD").arg(call.request(), keyArg).arg(DoubleText.of(set.score()))
-                .argCopy(member.bytes(), member.offset(), member.length());
+        call.rewrite(4).arg("ZADD").arg(call.request(), keyArg).arg(DoubleText.of(set.score())).argCopy(member);
         if (set.expiryMs() != ExpiringMembers.NO_EXPIRY) {
             repeatExpiry(call, keyArg, member, set.expiryMs());
         } else if (persisted) {
@@ -46,8 +44,7 @@ final class SortedSetMembers extends MemberFamily {
 
     /** Replicates that a member has lost its expiry. Only while the call is recording. */
     static void repeatPersist(SlotCall call, int keyArg, PackedElement member) {
-        call.rewrite(5).arg("ZPERSIST").arg(call.request(), keyArg).arg("MEMBERS").arg(1)
-                .argCopy(member.bytes(), member.offset(), member.length());
+        call.rewrite(5).arg("ZPERSIST").arg(call.request(), keyArg).arg("MEMBERS").arg(1).argCopy(member);
     }
 
     @Override

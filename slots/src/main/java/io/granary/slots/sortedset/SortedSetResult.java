@@ -122,8 +122,7 @@ public final class SortedSetResult implements AutoCloseable {
             int members = (int) Math.min(left, REPEATED_TOGETHER);
             Effects effects = call.rewrite(2 + 2 * members).arg("ZADD").arg(call.request(), keyArg);
             for (int i = 0; i < members && cursor.next(); i++) {
-                PackedElement member = cursor.member();
-                effects.arg(DoubleText.of(cursor.score())).argCopy(member.bytes(), member.offset(), member.length());
+                effects.arg(DoubleText.of(cursor.score())).argCopy(cursor.member());
             }
         }
         SortedSetCursor expiring = set.cursor();

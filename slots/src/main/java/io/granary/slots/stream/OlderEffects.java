@@ -31,10 +31,7 @@ final class OlderEffects {
 
     /** Replicates the new entry of XADD, without the trim. */
     void added(StreamId id, int firstFieldArg) {
-        Effects effects = request("XADD", 3 + call.argc() - firstFieldArg).arg(id.toString());
-        for (int i = firstFieldArg; i < call.argc(); i++) {
-            effects.arg(call.request(), i);
-        }
+        request("XADD", 3 + call.argc() - firstFieldArg).arg(id.toString()).args(call.request(), firstFieldArg, call.argc());
     }
 
     void acknowledged(ConsumerGroup group, StreamId id) {

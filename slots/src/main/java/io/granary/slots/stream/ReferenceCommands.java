@@ -126,10 +126,7 @@ public final class ReferenceCommands {
             if (acknowledges) {
                 effects.arg(request, GROUP);
             }
-            effects.arg(options.references().name()).arg("IDS").arg(ids);
-            for (int i = 0; i < ids; i++) {
-                effects.arg(request, options.firstId() + i);
-            }
+            effects.arg(options.references().name()).arg("IDS").arg(ids).args(request, options.firstId(), options.firstId() + ids);
         }
     }
 }

@@ -66,12 +66,8 @@ final class SectionEffects {
         EntryCursor entry = stream.entries(master, StreamId.MAX, false);
         for (long i = 0; i < entries && entry.next(); i++) {
             request("XADD", 3 + 2 * entry.fields()).arg(entry.id().toString());
-            entry.forEach(this::argument);
+            entry.forEach(effects::argCopy);
         }
-    }
-
-    private void argument(PackedElement element) {
-        effects.argCopy(element.bytes(), element.offset(), element.length());
     }
 
     private void facts() {

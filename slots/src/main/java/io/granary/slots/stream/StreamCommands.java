@@ -229,8 +229,7 @@ public final class StreamCommands {
         StreamValue stream = StreamValue.toWrite(call, 1);
         long removed = stream == null ? 0 : options.trim(stream);
         if (stream != null && removed > 0) {
-            call.changedMany(removed);
-            call.alsoChanged(call.store(), 1, "xtrim");
+            call.changed(1, "xtrim", removed);
             if (call.recording() && options.older() == null && options.isInexact()) {
                 options.rewrite(stream, null);
             }

@@ -65,7 +65,8 @@ public final class ComparisonCommands {
         if (record == SlotStore.NONE || (call.argc() == 4 && !holds(call, record))) {
             call.reply().integer(0);
         } else {
-            delete(call, record);
+            call.deleteFirstKey(record, false);
+            call.reply().integer(1);
         }
     }
 
@@ -82,23 +83,13 @@ public final class ComparisonCommands {
 
     private static void delifeq(SlotCall call) {
         long record = call.lookupWrite(1);
-        if (record != SlotStore.NONE) {
-            call.requireString(record);
-        }
+        call.requireString(record);
         if (record == SlotStore.NONE || !StringCondition.IFEQ.holds(call, record, 2)) {
             call.reply().integer(0);
         } else {
-            delete(call, record);
+            call.deleteFirstKey(record, false);
+            call.reply().integer(1);
         }
-    }
-
-    private static void delete(SlotCall call, long record) {
-        call.store().remove(record, call.hash(1));
-        call.changed(1, "del");
-        if (call.recording()) {
-            call.rewriteAsDeletion(false);
-        }
-        call.reply().integer(1);
     }
 
     private static void digest(SlotCall call) {

@@ -16,7 +16,6 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -116,8 +115,7 @@ public final class CounterCommands {
         }
         byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
         int encoding = text.length <= SlotCall.EMBEDDED_BYTES_MAX ? Encoding.EMBSTR.code : Encoding.RAW.code;
-        MemorySegment bytes = call.scratch(text.length);
-        MemorySegment.copy(text, 0, bytes, ValueLayout.JAVA_BYTE, 0, text.length);
+        MemorySegment bytes = call.scratchCopy(text);
         call.putString(1, record, bytes, 0, text.length, encoding, expiryOf(call, record));
         call.changed(1, "incrbyfloat");
         if (call.recording()) {

@@ -19,7 +19,6 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -113,9 +112,7 @@ public final class IncrexCommand {
 
     private void run() {
         long record = call.lookupWrite(1);
-        if (record != SlotStore.NONE) {
-            call.requireString(record);
-        }
+        call.requireString(record);
         if (byFloat) {
             addFloat(record);
         } else {
@@ -237,17 +234,12 @@ public final class IncrexCommand {
         boolean expires = expiryArg != 0 && !(onlyWithoutExpiry && present != NO_EXPIRY);
         if (expires && expiryMs <= call.nowMs() && !call.settings().keepExpired()) {
             if (record != SlotStore.NONE) {
-                keys.remove(record, call.hash(1));
-                call.changed(1, "del");
-                if (call.recording()) {
-                    call.rewriteAsDeletion(call.settings().lazyExpire());
-                }
+                call.deleteFirstKey(record, call.settings().lazyExpire());
             }
             return;
         }
         byte[] digits = text.getBytes(StandardCharsets.US_ASCII);
-        MemorySegment bytes = call.scratch(digits.length);
-        MemorySegment.copy(digits, 0, bytes, ValueLayout.JAVA_BYTE, 0, digits.length);
+        MemorySegment bytes = call.scratchCopy(digits);
         call.putString(1, record, bytes, 0, digits.length, encoding.code, expires ? expiryMs : persists ? NO_EXPIRY : present);
         call.changed(1, event);
         if (expires) {

@@ -140,11 +140,7 @@ public final class StringCommands {
     private static void getdel(SlotCall call) {
         long record = readString(call);
         if (record != SlotStore.NONE) {
-            call.store().remove(record, call.hash(1));
-            call.changed(1, "del");
-            if (call.recording()) {
-                call.rewriteAsDeletion(false);
-            }
+            call.deleteFirstKey(record, false);
         }
     }
 
@@ -355,17 +351,10 @@ public final class StringCommands {
             }
         } catch (MemoryExhaustedException full) {
             if (call.recording() && i > 1) {
-                recordPart(call, i);
+                // the keys so far stay set here, so replicas need them as well
+                call.rewrite(i).arg("MSET").args(call.request(), 1, i);
             }
             throw full;
-        }
-    }
-
-    /** Replicates the keys that were set before memory ran out. They stay set here, so replicas need them as well. */
-    private static void recordPart(SlotCall call, int argc) {
-        Effects effects = call.rewrite(argc).arg("MSET");
-        for (int i = 1; i < argc; i++) {
-            effects.arg(call.request(), i);
         }
     }
 }

@@ -77,9 +77,7 @@ public final class StringRangeCommands {
             throw Errors.OFFSET_OUT_OF_RANGE;
         }
         long record = call.lookupWrite(1);
-        if (record != SlotStore.NONE) {
-            call.requireString(record);
-        }
+        call.requireString(record);
         int length = call.request().length(3);
         if (length == 0) {
             call.reply().integer(record == SlotStore.NONE ? 0 : call.store().valueLength(record));
@@ -153,11 +151,7 @@ public final class StringRangeCommands {
 
     private static void strlen(SlotCall call) {
         long record = call.lookupRead(1);
-        if (record == SlotStore.NONE) {
-            call.reply().integer(0);
-            return;
-        }
         call.requireString(record);
-        call.reply().integer(call.store().valueLength(record));
+        call.reply().integer(record == SlotStore.NONE ? 0 : call.store().valueLength(record));
     }
 }
