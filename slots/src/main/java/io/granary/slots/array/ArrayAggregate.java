@@ -1,6 +1,8 @@
 package io.granary.slots.array;
 
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.Arguments;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.PackedElement;
@@ -11,6 +13,8 @@ final class ArrayAggregate {
 
     /** What is computed. */
     private enum Operation { SUM, MIN, MAX, AND, OR, XOR, MATCH, USED }
+
+    private static final CommandException UNKNOWN_OPERATION = Errors.err("unknown operation");
 
     private final Operation operation;
 
@@ -29,7 +33,7 @@ final class ArrayAggregate {
     static void reply(SlotCall call) {
         long start = ArrayIndex.of(call, 2);
         long end = ArrayIndex.of(call, 3);
-        Operation operation = operation(call);
+        Operation operation = Arguments.named(call.request(), 4, Operation.values(), UNKNOWN_OPERATION);
         if (operation == Operation.MATCH && call.argc() != 6) {
             throw Errors.err("MATCH requires a value argument");
         }
@@ -45,15 +49,6 @@ final class ArrayAggregate {
             }
         }
         aggregate.write(call.reply());
-    }
-
-    private static Operation operation(SlotCall call) {
-        for (Operation operation : Operation.values()) {
-            if (call.is(4, operation.name())) {
-                return operation;
-            }
-        }
-        throw Errors.err("unknown operation");
     }
 
     private void add(SlotCall call, PackedElement element) {

@@ -10,6 +10,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
@@ -91,7 +92,7 @@ public final class ArrayCommands {
     }
 
     private static void setMany(SlotCall call) {
-        requirePairs(call, "armset");
+        Arguments.requirePairs(call.request(), 2, "armset");
         ArrayIndex.requireAll(call, 2, 2);
         ArrayValue array = ArrayValue.toWriteOrCreate(call);
         long added = 0;
@@ -106,12 +107,6 @@ public final class ArrayCommands {
         }
         call.alsoChanged(call.store(), 1, "armset");
         call.reply().integer(added);
-    }
-
-    private static void requirePairs(SlotCall call, String name) {
-        if (call.argc() % 2 != 0) {
-            throw Errors.wrongArity(name);
-        }
     }
 
     private static void delete(SlotCall call) {
@@ -136,7 +131,7 @@ public final class ArrayCommands {
     }
 
     private static void deleteRanges(SlotCall call) {
-        requirePairs(call, "ardelrange");
+        Arguments.requirePairs(call.request(), 2, "ardelrange");
         ArrayIndex.requireAll(call, 2, 1);
         ArrayValue array = ArrayValue.toWrite(call);
         if (array == null) {

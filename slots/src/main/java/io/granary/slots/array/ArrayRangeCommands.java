@@ -1,12 +1,10 @@
 package io.granary.slots.array;
 
-import static io.granary.resp.Segments.getByte;
 import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
 
 import io.granary.resp.ReplyWriter;
-import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
@@ -112,11 +110,11 @@ public final class ArrayRangeCommands {
     }
 
     private static void grep(SlotCall call) {
-        boolean fromFirst = isBound(call, 2, '-');
-        boolean fromLast = isBound(call, 2, '+');
+        boolean fromFirst = call.is(2, "-");
+        boolean fromLast = call.is(2, "+");
         long start = fromFirst || fromLast ? 0 : ArrayIndex.of(call, 2);
-        boolean toFirst = isBound(call, 3, '-');
-        boolean toLast = isBound(call, 3, '+');
+        boolean toFirst = call.is(3, "-");
+        boolean toLast = call.is(3, "+");
         long end = toFirst || toLast ? 0 : ArrayIndex.of(call, 3);
         ElementFilter filter = ElementFilter.of(call, 4);
         ArrayValue array = ArrayValue.toRead(call);
@@ -139,10 +137,5 @@ public final class ArrayRangeCommands {
             }
         }
         call.reply().arrayBefore(mark, replied);
-    }
-
-    private static boolean isBound(SlotCall call, int argument, char bound) {
-        Request request = call.request();
-        return request.length(argument) == 1 && getByte(request.bytes(), request.offset(argument)) == bound;
     }
 }

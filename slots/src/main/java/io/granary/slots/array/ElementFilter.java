@@ -1,5 +1,6 @@
 package io.granary.slots.array;
 
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.PackedElement;
@@ -33,7 +34,7 @@ record ElementFilter(List<TextCondition> conditions, boolean all, long limit, bo
         long bytes = 0;
         long limit = Long.MAX_VALUE;
         for (int i = first; i < call.argc(); i++) {
-            TextCondition.Kind kind = TextCondition.Kind.of(call, i);
+            TextCondition.Kind kind = Arguments.named(call.request(), i, TextCondition.Kind.values());
             if (kind != null) {
                 requireNext(call, ++i);
                 if (kinds.size() == CONDITIONS_MAX) {

@@ -9,12 +9,10 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
 import io.granary.slots.command.RegexLimits;
-import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** A condition of ARGREP for the text of an element. Texts are bytes, and only the letters of ASCII have two cases. */
 @FunctionalInterface
@@ -33,16 +31,6 @@ interface TextCondition {
         RE;
 
         private static final int EXPRESSION_BYTES_MAX = 2048;
-
-        /** The kind that an argument names, or null. */
-        static @Nullable Kind of(SlotCall call, int argument) {
-            for (Kind kind : values()) {
-                if (call.is(argument, kind.name())) {
-                    return kind;
-                }
-            }
-            return null;
-        }
 
         void requireLength(int length) {
             if (this == RE && length > EXPRESSION_BYTES_MAX) {

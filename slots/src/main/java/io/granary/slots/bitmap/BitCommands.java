@@ -56,10 +56,7 @@ public final class BitCommands {
 
     private static void setbit(SlotCall call) {
         long bit = BitOffset.of(call, 2);
-        long value = Arguments.integer(call.request(), 3, NO_BIT);
-        if (value != 0 && value != 1) {
-            throw NO_BIT;
-        }
+        long value = Arguments.between(0, 1, call.request(), 3, NO_BIT);
         long record = call.lookupWrite(1);
         Bits before = record == SlotStore.NONE ? NOTHING : bits(call, record);
         boolean old = before.get(bit);

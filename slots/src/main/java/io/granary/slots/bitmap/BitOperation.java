@@ -5,11 +5,9 @@ import static io.granary.resp.Segments.getLong;
 import static io.granary.resp.Segments.setByte;
 import static io.granary.resp.Segments.setLong;
 
-import io.granary.resp.Request;
 import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /** The operations of BITOP. Shorter strings count as if zeros followed them up to the length of the longest one. */
 enum BitOperation {
@@ -25,16 +23,6 @@ enum BitOperation {
     ANDOR,
     /** The bits that are set in exactly one string. */
     ONE;
-
-    /** The operation that an argument names, or null. */
-    static @Nullable BitOperation at(Request request, int argument) {
-        for (BitOperation operation : values()) {
-            if (request.is(argument, operation.name())) {
-                return operation;
-            }
-        }
-        return null;
-    }
 
     /** Whether Redis has the operation since version 8.2, so that replicas with an older version do not know it. */
     boolean isOfRedis8() {

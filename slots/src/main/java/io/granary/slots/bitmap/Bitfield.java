@@ -3,6 +3,7 @@ package io.granary.slots.bitmap;
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
@@ -20,6 +21,7 @@ final class Bitfield {
     /** What happens to a number that does not fit its integer: the argument of OVERFLOW. */
     private enum Overflow { WRAP, SAT, FAIL }
 
+    private static final CommandException INVALID_OVERFLOW = Errors.err("Invalid OVERFLOW type specified");
     private static final CommandException INVALID_TYPE = Errors.err(
             "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
 
@@ -43,7 +45,7 @@ final class Bitfield {
         while (next < call.argc()) {
             int behind = call.argc() - next - 1;
             if (call.is(next, "OVERFLOW") && behind >= 1) {
-                overflow = overflow(next + 1);
+                overflow = Arguments.named(call.request(), next + 1, Overflow.values(), INVALID_OVERFLOW);
                 next += 2;
                 continue;
             }
@@ -71,15 +73,6 @@ final class Bitfield {
             return Action.INCRBY;
         }
         throw Errors.SYNTAX;
-    }
-
-    private Overflow overflow(int arg) {
-        for (Overflow known : Overflow.values()) {
-            if (call.is(arg, known.name())) {
-                return known;
-            }
-        }
-        throw Errors.err("Invalid OVERFLOW type specified");
     }
 
     private void readType(int arg) {

@@ -7,6 +7,7 @@ import static io.granary.slots.command.KeyFlag.OW;
 import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
@@ -100,11 +101,8 @@ public final class BitopCommand {
     }
 
     private static BitOperation operation(SlotCall call) {
-        BitOperation operation = BitOperation.at(call.request(), 1);
+        BitOperation operation = Arguments.named(call.request(), 1, BitOperation.values(), Errors.SYNTAX);
         int sources = call.argc() - FIRST_SOURCE;
-        if (operation == null) {
-            throw Errors.SYNTAX;
-        }
         if (operation == BitOperation.NOT && sources != 1) {
             throw Errors.err("BITOP NOT must be called with a single source key.");
         }

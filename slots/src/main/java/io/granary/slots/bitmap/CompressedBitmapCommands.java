@@ -76,7 +76,7 @@ public final class CompressedBitmapCommands {
         requireStream(call);
         Request request = call.request();
         if (!Listpack.isValid(request.bytes(), request.offset(2), request.length(2))) {
-            throw Errors.err("Bad data format");
+            throw Errors.BAD_DATA_FORMAT;
         }
         SlotStore store = call.store();
         long record = call.lookupWrite(1);

@@ -9,8 +9,9 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Parses the arguments of a request as numbers. Invalid numbers get the same errors as in Redis. */
+/** Parses the arguments of a request. Invalid arguments get the same errors as in Redis. */
 public final class Arguments {
 
     private static final String SPACE = " \t\n\u000b\f\r";
@@ -43,6 +44,41 @@ public final class Arguments {
         return texts;
     }
 
+    /** The length of the arguments from {@code first} to the last together. */
+    public static long bytes(Request request, int first) {
+        long bytes = 0;
+        for (int i = first; i < request.count(); i++) {
+            bytes += request.length(i);
+        }
+        return bytes;
+    }
+
+    /** Requires that the arguments from {@code first} to the last are pairs. */
+    public static void requirePairs(Request request, int first, String fullName) {
+        if ((request.count() - first) % 2 != 0) {
+            throw Errors.wrongArity(fullName);
+        }
+    }
+
+    /** The constant whose name is the argument, or null. */
+    public static <E extends Enum<E>> @Nullable E named(Request request, int i, E[] constants) {
+        for (E constant : constants) {
+            if (request.is(i, constant.name())) {
+                return constant;
+            }
+        }
+        return null;
+    }
+
+    /** The constant whose name is the argument. Any other argument throws the given error. */
+    public static <E extends Enum<E>> E named(Request request, int i, E[] constants, CommandException refusal) {
+        E constant = named(request, i, constants);
+        if (constant == null) {
+            throw refusal;
+        }
+        return constant;
+    }
+
     /** Whether the argument is the text of an integer. */
     public static boolean isInteger(Request request, int i) {
         return IntegerText.is(request.bytes(), request.offset(i), request.length(i));
@@ -69,13 +105,18 @@ public final class Arguments {
         return integer(request, i);
     }
 
-    /** Parses a number of elements, which is 0 or more. Any other argument gets the same error. */
-    public static long count(Request request, int i) {
-        long value = integer(request, i, Errors.NOT_POSITIVE);
-        if (value < 0) {
-            throw Errors.NOT_POSITIVE;
+    /** A 64-bit integer from {@code least} to {@code most}. Any other argument throws the given error. */
+    public static long between(long least, long most, Request request, int i, CommandException refusal) {
+        long value = integer(request, i, refusal);
+        if (value < least || value > most) {
+            throw refusal;
         }
         return value;
+    }
+
+    /** Parses a number of elements, which is 0 or more. Any other argument gets the same error. */
+    public static long count(Request request, int i) {
+        return between(0, Long.MAX_VALUE, request, i, Errors.NOT_POSITIVE);
     }
 
     /** A number of elements whose sign has another meaning. */
@@ -98,11 +139,7 @@ public final class Arguments {
 
     /** A 32-bit integer. Any other argument throws the given error. */
     public static int integer32(Request request, int i, CommandException refusal) {
-        long value = integer(request, i, refusal);
-        if (value != (int) value) {
-            throw refusal;
-        }
-        return (int) value;
+        return (int) between(Integer.MIN_VALUE, Integer.MAX_VALUE, request, i, refusal);
     }
 
     /**

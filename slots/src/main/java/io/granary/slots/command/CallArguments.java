@@ -98,6 +98,15 @@ public abstract class CallArguments {
         return Arguments.integer(request, i);
     }
 
+    /** As {@link #integerArg(int)}. An integer below {@code least} throws the given error. */
+    public final long integerArg(int i, long least, CommandException tooSmall) {
+        long value = integerArg(i);
+        if (value < least) {
+            throw tooSmall;
+        }
+        return value;
+    }
+
     public final double floatArg(int i) {
         return Arguments.decimal(request, i);
     }

@@ -45,10 +45,7 @@ public final class ElementScan {
             boolean hasNext = i + 1 < call.argc();
             if (call.is(i, "COUNT") && hasNext) {
                 i++;
-                count = call.integerArg(i);
-                if (count < 1) {
-                    throw Errors.SYNTAX;
-                }
+                count = call.integerArg(i, 1, Errors.SYNTAX);
             } else if (call.is(i, "MATCH") && hasNext) {
                 i++;
                 Glob glob = new Glob(call.request().toBytes(i), false);

@@ -27,6 +27,7 @@ public final class Errors {
     public static final CommandException STRING_TOO_LONG =
             new CommandException("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
     public static final CommandException OFFSET_OUT_OF_RANGE = new CommandException("ERR offset is out of range");
+    public static final CommandException BAD_DATA_FORMAT = new CommandException("ERR Bad data format");
     public static final CommandException BUSY_KEY = new CommandException("BUSYKEY Target key name already exists.");
     public static final CommandException OUT_OF_MEMORY =
             new CommandException("OOM command not allowed when used memory > 'maxmemory'.");

@@ -70,10 +70,7 @@ public record ExpiryConditions(@Nullable String condition, boolean onlyExpiring,
         if (arg == call.argc()) {
             throw Errors.wrongArity(call.request().toText(0).toLowerCase(Locale.ROOT));
         }
-        long count = Arguments.integer(call.request(), arg, refusal);
-        if (count <= 0 || count > Integer.MAX_VALUE) {
-            throw refusal;
-        }
+        long count = Arguments.between(1, Integer.MAX_VALUE, call.request(), arg, refusal);
         if (count > (call.argc() - arg - 1) / together) {
             throw Errors.err("wrong number of arguments");
         }

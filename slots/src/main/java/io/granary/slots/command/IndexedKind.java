@@ -16,8 +16,6 @@ public abstract class IndexedKind implements ValueKind {
     /** The number before the note of the tree, such as the cursor of an array. No element has this number. */
     public static final long NOTE = -1;
 
-    private static final CommandException DAMAGED = Errors.err("Bad data format");
-
     /** Adds an element of a part. Returns false if it is invalid. */
     protected abstract boolean receive(IndexTree tree, long number, PackedElement element);
 
@@ -59,14 +57,14 @@ public abstract class IndexedKind implements ValueKind {
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {
             long value = Listpack.next(bytes, at);
             if (!Listpack.isInteger(bytes, at) || Listpack.isEnd(bytes, value)) {
-                throw DAMAGED;
+                throw Errors.BAD_DATA_FORMAT;
             }
             long number = Listpack.integer(bytes, at);
             boolean valid = number == NOTE
                     ? Listpack.isInteger(bytes, value) && receiveNote(tree, Listpack.integer(bytes, value))
                     : receive(tree, number, element.read(bytes, value));
             if (!valid) {
-                throw DAMAGED;
+                throw Errors.BAD_DATA_FORMAT;
             }
         }
     }

@@ -12,9 +12,9 @@ import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.members.MemberFamily;
@@ -101,9 +101,7 @@ public final class HashCommands {
 
     /** Sets all fields in the arguments. Returns the number of new fields. */
     private static long setAll(SlotCall call, String fullName) {
-        if (call.argc() % 2 != 0) {
-            throw Errors.wrongArity(fullName);
-        }
+        Arguments.requirePairs(call.request(), 2, fullName);
         Request request = call.request();
         CollectionLimits limits = call.settings().limits();
         HashValue hash = HashValue.toWriteOrCreate(call, 1);

@@ -7,6 +7,7 @@ import static io.granary.slots.command.KeyFlag.OW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
@@ -59,9 +60,7 @@ public final class ReplacementHash implements AutoCloseable {
         if (!call.settings().streamed()) {
             throw Errors.unknownCommand(call.request());
         }
-        if (call.argc() % 2 != 0) {
-            throw Errors.wrongArity("hsetc");
-        }
+        Arguments.requirePairs(call.request(), 2, "hsetc");
         Request request = call.request();
         try (ReplacementHash hash = new ReplacementHash(call, 1)) {
             for (int i = 2; i < call.argc(); i += 2) {

@@ -87,10 +87,7 @@ public final class BlessCommands {
             if (call.argc() != 6 || !call.is(4, "COUNT")) {
                 throw Errors.SYNTAX;
             }
-            count = call.integerArg(5);
-            if (count < 1) {
-                throw Errors.SYNTAX;
-            }
+            count = call.integerArg(5, 1, Errors.SYNTAX);
         }
         KeyFilter filter = new KeyFilter(call);
         filter.blessed();

@@ -154,10 +154,7 @@ public final class KeyspaceCommands {
             boolean hasNext = i + 1 < call.argc();
             if (call.is(i, "COUNT") && hasNext) {
                 i++;
-                count = call.integerArg(i);
-                if (count < 1) {
-                    throw Errors.SYNTAX;
-                }
+                count = call.integerArg(i, 1, Errors.SYNTAX);
             } else if (call.is(i, "MATCH") && hasNext) {
                 i++;
                 filter.match(i);

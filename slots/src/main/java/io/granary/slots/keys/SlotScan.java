@@ -27,10 +27,7 @@ public final class SlotScan {
                 throw Errors.SYNTAX;
             }
             if (call.is(i, "COUNT")) {
-                long count = call.integerArg(i + 1);
-                if (count < 1) {
-                    throw Errors.SYNTAX;
-                }
+                long count = call.integerArg(i + 1, 1, Errors.SYNTAX);
                 left = (int) Math.min(count, COUNT_MAX);
             } else if (call.is(i, "MATCH")) {
                 filter.match(i + 1);

@@ -92,7 +92,7 @@ public final class ListCommands {
             return;
         }
         ListValue list = found != null ? found : ListValue.create(call, 1);
-        list.grow(call.argc() - 2L, bytesBehind(request, 2), call.settings().limits());
+        list.grow(call.argc() - 2L, Arguments.bytes(request, 2), call.settings().limits());
         int i = 2;
         try {
             for (; i < call.argc(); i++) {
@@ -105,14 +105,6 @@ public final class ListCommands {
         }
         call.alsoChanged(call.store(), 1, end.pushed);
         call.reply().integer(list.size());
-    }
-
-    private static long bytesBehind(Request request, int first) {
-        long bytes = 0;
-        for (int i = first; i < request.count(); i++) {
-            bytes += request.length(i);
-        }
-        return bytes;
     }
 
     // -- pop

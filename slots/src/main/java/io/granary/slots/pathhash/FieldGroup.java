@@ -23,10 +23,7 @@ record FieldGroup(int path, int first, int end) {
         if (fields + 1 >= call.argc() || !call.is(fields, "FIELDS")) {
             throw Errors.SYNTAX;
         }
-        long count = call.integerArg(fields + 1);
-        if (count < 1) {
-            throw Errors.OUT_OF_RANGE;
-        }
+        long count = call.integerArg(fields + 1, 1, Errors.OUT_OF_RANGE);
         int first = fields + 2;
         if (count > (call.argc() - first) / step) {
             throw Errors.SYNTAX;

@@ -1,7 +1,6 @@
 package io.granary.slots.pathhash;
 
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
@@ -22,8 +21,6 @@ import java.lang.foreign.MemorySegment;
 
 /** The path hash type, as the rest of the server uses it. A part of a path hash is a listpack of {@link PathEntry entries}. */
 public final class PathHashKind implements ValueKind {
-
-    private static final CommandException DAMAGED = Errors.err("Bad data format");
 
     /** The most bytes of an entry. */
     private static final long ENTRY_BYTES_MAX = Integer.MAX_VALUE - 64;
@@ -97,14 +94,14 @@ public final class PathHashKind implements ValueKind {
             for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
                 element.read(bytes, at);
                 if (!entry.read(element.bytes(), element.offset(), element.length())) {
-                    throw DAMAGED;
+                    throw Errors.BAD_DATA_FORMAT;
                 }
                 NativeBytes path = entry.path();
                 key.path(path.segment(), 0, path.length());
                 NativeBytes field = entry.field();
                 key.field(field.segment(), 0, field.length());
                 if (!value.set(key, entry.bytes(), entry.valueOffset(), (int) entry.valueLength())) {
-                    throw DAMAGED;
+                    throw Errors.BAD_DATA_FORMAT;
                 }
             }
         }

@@ -51,11 +51,7 @@ final class PathPrefixes {
         if (argument == call.argc()) {
             throw Errors.SYNTAX;
         }
-        long number = call.integerArg(argument);
-        if (number < least) {
-            throw Errors.OUT_OF_RANGE;
-        }
-        return number;
+        return call.integerArg(argument, least, Errors.OUT_OF_RANGE);
     }
 
     static void reply(SlotCall call) {

@@ -40,10 +40,7 @@ final class PathScan {
             }
             if (isCount) {
                 counted = true;
-                count = call.integerArg(i + 1);
-                if (count < 1) {
-                    throw Errors.OUT_OF_RANGE;
-                }
+                count = call.integerArg(i + 1, 1, Errors.OUT_OF_RANGE);
             } else {
                 filter = i + 1;
             }

@@ -5,6 +5,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.sortedset.MemberRange.Ranks;
+import org.jspecify.annotations.Nullable;
 
 /** The arguments of ZRANGE and similar commands: a range of members, the order, and the part of the range to return. */
 final class RangeQuery {
@@ -25,38 +26,35 @@ final class RangeQuery {
     private boolean tellsMissing;
     private long offset;
     private long limit = -1;
-    private MemberRange range;
+    private final MemberRange range;
 
-    private RangeQuery(SlotCall call, int source, By by, boolean descending) {
+    /** @param by null if the options determine the meaning of the bounds and the order */
+    private RangeQuery(SlotCall call, int source, @Nullable By by, boolean descending) {
         this.call = call;
         this.source = source;
-        this.by = by;
+        this.by = by == null ? By.RANK : by;
         this.descending = descending;
-        this.range = new MemberRange.ByRank(0, 0);
+        readOptions(by == null);
+        range = readRange();
     }
 
     /** Parses ZRANGE, whose options determine the meaning of the bounds. */
     static RangeQuery zrange(SlotCall call) {
-        RangeQuery query = new RangeQuery(call, 1, By.RANK, false);
-        query.readOptions(true, true);
-        return query;
+        return new RangeQuery(call, 1, null, false);
     }
 
     /** Parses ZRANGESTORE. It is like ZRANGE, but the destination comes first. */
     static RangeQuery zrangestore(SlotCall call) {
-        RangeQuery query = new RangeQuery(call, 2, By.RANK, false);
-        query.readOptions(true, false);
-        return query;
+        return new RangeQuery(call, 2, null, false);
     }
 
     /** Parses a command whose name determines the meaning of the bounds. */
     static RangeQuery of(SlotCall call, By by, boolean descending) {
-        RangeQuery query = new RangeQuery(call, 1, by, descending);
-        query.readOptions(false, true);
-        return query;
+        return new RangeQuery(call, 1, by, descending);
     }
 
-    private void readOptions(boolean choosesOrder, boolean mayHaveScores) {
+    private void readOptions(boolean choosesOrder) {
+        boolean mayHaveScores = source == 1;
         boolean chosen = !choosesOrder;
         for (int i = source + 3; i < call.argc(); i++) {
             if (mayHaveScores && call.is(i, "WITHSCORES")) {
@@ -82,15 +80,14 @@ final class RangeQuery {
         if (withScores && by == By.MEMBER) {
             throw Errors.err("syntax error, WITHSCORES not supported in combination with BYLEX");
         }
-        readRange();
     }
 
     /** Reads the bounds. In descending order the upper bound comes first, except for ranks. */
-    private void readRange() {
+    private MemberRange readRange() {
         Request request = call.request();
         int min = descending ? source + 2 : source + 1;
         int max = descending ? source + 1 : source + 2;
-        range = switch (by) {
+        return switch (by) {
             case RANK -> MemberRange.ByRank.of(request, source + 1, source + 2);
             case SCORE -> MemberRange.ByScore.of(request, min, max);
             case MEMBER -> MemberRange.ByMember.of(call, min, max, descending);

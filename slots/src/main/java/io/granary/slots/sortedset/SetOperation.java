@@ -68,7 +68,7 @@ final class SetOperation {
             return arg + 1 + sources.length;
         }
         if (scored && behind >= 1 && call.is(arg, "AGGREGATE")) {
-            aggregate = ScoreAggregate.of(call, arg + 1);
+            aggregate = Arguments.named(call.request(), arg + 1, ScoreAggregate.values(), Errors.SYNTAX);
             return arg + 2;
         }
         if ((options == Options.REPLY || options == Options.REPLY_DIFFERENCE) && call.is(arg, "WITHSCORES")) {

@@ -112,10 +112,7 @@ public final class ClaimCommands {
         boolean justId = false;
         for (int i = IDS + 1; i < call.argc(); i++) {
             if (call.is(i, "COUNT") && i + 1 < call.argc()) {
-                count = Arguments.integer(call.request(), ++i, COUNT_OUT_OF_RANGE);
-                if (count < 1 || count > COUNT_MAX) {
-                    throw COUNT_OUT_OF_RANGE;
-                }
+                count = Arguments.between(1, COUNT_MAX, call.request(), ++i, COUNT_OUT_OF_RANGE);
             } else if (call.is(i, "JUSTID")) {
                 justId = true;
             } else {

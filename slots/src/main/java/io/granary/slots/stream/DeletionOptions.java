@@ -39,10 +39,7 @@ record DeletionOptions(References references, int firstId, int ids) {
                 references = named;
                 at++;
             } else if (call.is(at, "IDS") && at + 1 < call.argc()) {
-                long given = Arguments.integer(call.request(), at + 1, NOT_POSITIVE);
-                if (given < 1) {
-                    throw NOT_POSITIVE;
-                }
+                long given = Arguments.between(1, Long.MAX_VALUE, call.request(), at + 1, NOT_POSITIVE);
                 firstId = at + 2;
                 if (given > call.argc() - firstId) {
                     throw Errors.err("The `numids` parameter must match the number of arguments");
@@ -61,11 +58,6 @@ record DeletionOptions(References references, int firstId, int ids) {
 
     /** The option in an argument, or null if the argument is none of them. */
     static @Nullable References references(SlotCall call, int arg) {
-        for (References each : References.values()) {
-            if (call.is(arg, each.name())) {
-                return each;
-            }
-        }
-        return null;
+        return Arguments.named(call.request(), arg, References.values());
     }
 }

@@ -148,7 +148,7 @@ public final class GroupCommands {
 
     /** Whether the ID is that of the last entry. */
     private static boolean isLast(SlotCall call) {
-        return call.request().length(ID) == 1 && call.request().at(ID, 0) == '$';
+        return call.is(ID, "$");
     }
 
     private static StreamId lastId(@Nullable StreamValue stream) {

@@ -135,19 +135,13 @@ public final class GroupReadCommand {
     private StreamId idBefore(int key) {
         Request request = call.request();
         int arg = options.idArg(key);
-        if (request.length(arg) == 1) {
-            switch (request.at(arg, 0)) {
-                case '>':
-                    return StreamId.MAX;
-                case '$':
-                    throw LAST_ID;
-                case '+':
-                    throw LAST_ENTRY;
-                default:
-                    break;
-            }
+        if (request.is(arg, "$")) {
+            throw LAST_ID;
         }
-        return StreamId.parseStrictly(request, arg, 0);
+        if (request.is(arg, "+")) {
+            throw LAST_ENTRY;
+        }
+        return request.is(arg, ">") ? StreamId.MAX : StreamId.parseStrictly(request, arg, 0);
     }
 
     private void read(int key, StreamValue stream, ConsumerGroup group, ReplyLimit limit) {

@@ -41,15 +41,6 @@ final class NodeWriter {
         }
     }
 
-    /** The size of all fields and values in bytes. */
-    static long bytes(Request request, int firstArg) {
-        long bytes = 0;
-        for (int i = firstArg; i < request.count(); i++) {
-            bytes += request.length(i);
-        }
-        return bytes;
-    }
-
     private boolean isFull(CollectionLimits limits) {
         return limits.streamNodeEntries() != 0 && tree.entries() + deleted() >= limits.streamNodeEntries();
     }

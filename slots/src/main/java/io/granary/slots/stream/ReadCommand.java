@@ -54,19 +54,13 @@ public final class ReadCommand {
     }
 
     private static @Nullable StreamId idBefore(Request request, int arg, @Nullable StreamValue stream) {
-        if (request.length(arg) == 1) {
-            switch (request.at(arg, 0)) {
-                case '$':
-                    return stream == null ? StreamId.MIN : stream.lastId();
-                case '+':
-                    return null;
-                case '>':
-                    throw NEW_FOR_GROUP;
-                default:
-                    break;
-            }
+        if (request.is(arg, "$")) {
+            return stream == null ? StreamId.MIN : stream.lastId();
         }
-        return StreamId.parseStrictly(request, arg, 0);
+        if (request.is(arg, ">")) {
+            throw NEW_FOR_GROUP;
+        }
+        return request.is(arg, "+") ? null : StreamId.parseStrictly(request, arg, 0);
     }
 
     private void reply() {

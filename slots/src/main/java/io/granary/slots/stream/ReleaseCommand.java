@@ -60,10 +60,7 @@ public final class ReleaseCommand {
         for (int i = MODE + 1; i < call.argc(); i++) {
             boolean more = i + 1 < call.argc();
             if (call.is(i, "IDS") && more) {
-                long count = Arguments.integer(request, i + 1, NOT_POSITIVE);
-                if (count < 1 || count > Integer.MAX_VALUE) {
-                    throw NOT_POSITIVE;
-                }
+                long count = Arguments.between(1, Integer.MAX_VALUE, request, i + 1, NOT_POSITIVE);
                 firstId = i + 2;
                 if (count > call.argc() - firstId) {
                     throw Errors.err("number of IDs doesn't match numids");

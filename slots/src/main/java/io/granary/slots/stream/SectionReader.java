@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the {@link StreamSection}s in a listpack to a stream. It checks every byte of them. */
 final class SectionReader {
-    private static final CommandException DAMAGED = Errors.err("Bad data format");
 
     private final StreamValue stream;
     private final IdTree tree;
@@ -99,7 +98,7 @@ final class SectionReader {
 
     private static void require(boolean valid) {
         if (!valid) {
-            throw DAMAGED;
+            throw Errors.BAD_DATA_FORMAT;
         }
     }
 
@@ -156,7 +155,7 @@ final class SectionReader {
 
     private static <T> T existing(@Nullable T found) {
         if (found == null) {
-            throw DAMAGED;
+            throw Errors.BAD_DATA_FORMAT;
         }
         return found;
     }

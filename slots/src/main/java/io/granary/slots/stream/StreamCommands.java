@@ -11,6 +11,7 @@ import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -89,7 +90,7 @@ public final class StreamCommands {
         Request request = call.request();
         TrimOptions options = TrimOptions.ofAdd(call);
         int idArg = options.idArg();
-        boolean generated = idArg < call.argc() && request.length(idArg) == 1 && request.at(idArg, 0) == '*';
+        boolean generated = idArg < call.argc() && call.is(idArg, "*");
         StreamId withoutSequence = generated || idArg == call.argc() ? null : StreamId.parseWithoutSequence(request, idArg);
         StreamId given = generated || withoutSequence != null || idArg == call.argc()
                 ? null : StreamId.parseStrictly(request, idArg, 0);
@@ -111,7 +112,7 @@ public final class StreamCommands {
         }
         StreamId last = found == null ? StreamId.MIN : found.lastId();
         StreamId id = idToAdd(call, last, withoutSequence, given);
-        if (NodeWriter.bytes(request, idArg + 1) > NodeWriter.NODE_BYTES_MAX) {
+        if (Arguments.bytes(request, idArg + 1) > NodeWriter.NODE_BYTES_MAX) {
             throw Errors.err("Elements are too large to be stored");
         }
         StreamValue stream = found != null ? found : StreamValue.create(call, 1);

@@ -53,10 +53,7 @@ public final class MsetexCommand {
     }
 
     private static int endOfPairs(SlotCall call) {
-        long pairs = Arguments.integer(call.request(), 1, INVALID_COUNT);
-        if (pairs < 1 || pairs > Integer.MAX_VALUE) {
-            throw INVALID_COUNT;
-        }
+        long pairs = Arguments.between(1, Integer.MAX_VALUE, call.request(), 1, INVALID_COUNT);
         if (FIRST_KEY + 2 * pairs > call.argc()) {
             throw Errors.err("wrong number of key-value pairs");
         }

@@ -14,9 +14,9 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 import static io.granary.slots.command.KeyFlag.VARIABLE_FLAGS;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeyVisitor;
@@ -319,13 +319,13 @@ public final class StringCommands {
     }
 
     private static void mset(SlotCall call) {
-        requirePairs(call, "mset");
+        Arguments.requirePairs(call.request(), 1, "mset");
         setAll(call);
         call.reply().ok();
     }
 
     private static void msetnx(SlotCall call) {
-        requirePairs(call, "msetnx");
+        Arguments.requirePairs(call.request(), 1, "msetnx");
         for (int i = 1; i < call.argc(); i += 2) {
             if (call.lookupWrite(i) != SlotStore.NONE) {
                 call.reply().integer(0);
@@ -334,12 +334,6 @@ public final class StringCommands {
         }
         setAll(call);
         call.reply().integer(1);
-    }
-
-    private static void requirePairs(SlotCall call, String fullName) {
-        if (call.argc() % 2 == 0) {
-            throw Errors.wrongArity(fullName);
-        }
     }
 
     private static void setAll(SlotCall call) {

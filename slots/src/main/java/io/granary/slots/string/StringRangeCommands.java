@@ -72,10 +72,7 @@ public final class StringRangeCommands {
     }
 
     private static void setrange(SlotCall call) {
-        long offset = call.integerArg(2);
-        if (offset < 0) {
-            throw Errors.OFFSET_OUT_OF_RANGE;
-        }
+        long offset = call.integerArg(2, 0, Errors.OFFSET_OUT_OF_RANGE);
         long record = call.lookupWrite(1);
         call.requireString(record);
         int length = call.request().length(3);
