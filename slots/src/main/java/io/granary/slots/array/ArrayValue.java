@@ -15,15 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An array also has a cursor: the index where ARINSERT writes next. The tree keeps this number. It is 0 at first, and 2^64 - 1 if
  * no index is left.
  */
-final class ArrayValue {
-
-    private final long record;
-    private final IndexTree tree;
-
-    private ArrayValue(long record, IndexTree tree) {
-        this.record = record;
-        this.tree = tree;
-    }
+record ArrayValue(long record, IndexTree tree) {
 
     /** The array of a key for a command that only reads it, or null if the key does not exist. */
     static @Nullable ArrayValue toRead(SlotCall call) {
@@ -61,10 +53,6 @@ final class ArrayValue {
         long head = tree.create(store);
         long record = call.attach(store, 1, head, Encoding.RAW.kind(ValueType.ARRAY), SlotCall.NO_EXPIRY);
         return new ArrayValue(record, tree);
-    }
-
-    IndexTree tree() {
-        return tree;
     }
 
     /** The number of elements. */

@@ -58,7 +58,7 @@ public final class BitCommands {
         long bit = BitOffset.of(call, 2);
         long value = Arguments.between(0, 1, call.request(), 3, NO_BIT);
         long record = call.lookupWrite(1);
-        Bits before = record == SlotStore.NONE ? NOTHING : bits(call, record);
+        Bits before = bits(call, record);
         boolean old = before.get(bit);
         boolean changes = bit >>> 3 >= before.length() || old != (value == 1);
         WrittenBits.keep(call.store(), record, bit);
@@ -74,9 +74,7 @@ public final class BitCommands {
 
     private static void getbit(SlotCall call) {
         long bit = BitOffset.of(call, 2);
-        long record = lookupRead(call, 1);
-        boolean isSet = record != SlotStore.NONE && bits(call, record).get(bit);
-        call.reply().integer(isSet ? 1 : 0);
+        call.reply().integer(bits(call, lookupRead(call, 1)).get(bit) ? 1 : 0);
     }
 
     /** Looks up a key whose bits a command reads. */
@@ -85,8 +83,11 @@ public final class BitCommands {
         return record == SlotStore.NONE ? record : call.store().openToReadPart(record, call.hash(keyArg));
     }
 
-    /** The bits of a record, which is a string or a compressed bitmap. */
+    /** The bits that a look-up has found: those of a string or a compressed bitmap, or {@link #NOTHING}. */
     static Bits bits(SlotCall call, long record) {
+        if (record == SlotStore.NONE) {
+            return NOTHING;
+        }
         if (CompressedBitmap.is(call.store(), record)) {
             return CompressedBitmap.only(call, record);
         }
@@ -101,8 +102,7 @@ public final class BitCommands {
         long start = call.argc() > 2 ? call.integerArg(2) : 0;
         long end = call.argc() > 3 ? call.integerArg(3) : -1;
         boolean inBits = call.argc() == 5 && countsBits(call, 4);
-        long record = lookupRead(call, 1);
-        Bits bits = record == SlotStore.NONE ? NOTHING : bits(call, record);
+        Bits bits = bits(call, lookupRead(call, 1));
         if (start < 0 && end < 0 && start > end) {
             call.reply().integer(0);
             return;

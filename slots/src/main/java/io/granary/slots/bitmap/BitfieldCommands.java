@@ -30,14 +30,14 @@ public final class BitfieldCommands {
         Command.of("BITFIELD",
                 "key [<GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value:integer | "
                         + "INCRBY encoding offset increment>> ...]",
-                BitfieldCommands::bitfield)
+                (SlotCall call) -> run(call, false))
                 .doc("3.2.0", "O(1) for each subcommand specified",
                         "Reads and changes integers of any width at any place in a string or a bitmap.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE, ACCESS, VARIABLE_FLAGS)
                 .keyNotes("This command allows both access and modification of the key")
                 .keyFinder(BitfieldCommands::keysOfBitfield),
-        Command.of("BITFIELD_RO", "key [GET encoding offset [GET encoding offset ...]]", BitfieldCommands::bitfieldRo)
+        Command.of("BITFIELD_RO", "key [GET encoding offset [GET encoding offset ...]]", (SlotCall call) -> run(call, true))
                 .doc("6.0.0", "O(1) for each subcommand specified", "Reads integers of any width at any place in a string or a bitmap.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS));
@@ -54,14 +54,6 @@ public final class BitfieldCommands {
         return 1;
     }
 
-    private static void bitfield(SlotCall call) {
-        run(call, false);
-    }
-
-    private static void bitfieldRo(SlotCall call) {
-        run(call, true);
-    }
-
     private static void run(SlotCall call, boolean readOnly) {
         int operations = 0;
         long lastWritten = -1;
@@ -72,7 +64,7 @@ public final class BitfieldCommands {
             throw Errors.err("BITFIELD_RO only supports the GET subcommand");
         }
         long record = lastWritten < 0 ? BitCommands.lookupRead(call, 1) : call.lookupWrite(1);
-        Bits bits = record == SlotStore.NONE ? BitCommands.NOTHING : BitCommands.bits(call, record);
+        Bits bits = BitCommands.bits(call, record);
         if (lastWritten < 0) {
             perform(call, record, operations, bits, false);
         } else {

@@ -27,7 +27,8 @@ public final class BitopCommand {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.BITMAP,
-        Command.of("BITOP", "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]", BitopCommand::bitop)
+        Command.of("BITOP", "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
+                (SlotCall call) -> run(call, false))
                 .doc("2.6.0", "O(N)", "Performs a bitwise operation on several strings or bitmaps, and stores the result.")
                 .flags(WRITE, DENYOOM)
                 .keys(OW, UPDATE)
@@ -42,10 +43,6 @@ public final class BitopCommand {
     private static final int MISSING_CHUNKS_MAX = 1 << 16;
 
     private BitopCommand() {}
-
-    private static void bitop(SlotCall call) {
-        run(call, false);
-    }
 
     /** @param compressed whether the result is a compressed bitmap even if all sources are strings */
     static void run(SlotCall call, boolean compressed) {

@@ -73,14 +73,9 @@ public final class GeoCommands {
         }
     }
 
-    private static boolean find(SlotCall call, @Nullable SortedSetValue set, int memberArg) {
-        Request request = call.request();
-        return set != null && set.find(request.bytes(), request.offset(memberArg), request.length(memberArg));
-    }
-
     /** The position of a member, or null if it is missing. */
     static @Nullable GeoPosition position(SlotCall call, @Nullable SortedSetValue set, int memberArg) {
-        return set != null && find(call, set, memberArg) ? GeoCell.ofScore(set.score()).centre() : null;
+        return set != null && set.find(call.request(), memberArg) ? GeoCell.ofScore(set.score()).centre() : null;
     }
 
     private static void geopos(SlotCall call) {
@@ -115,7 +110,7 @@ public final class GeoCommands {
         SortedSetValue set = SortedSetValue.toSearch(call, 1);
         call.reply().array(call.argc() - 2L);
         for (int i = 2; i < call.argc(); i++) {
-            if (set != null && find(call, set, i)) {
+            if (set != null && set.find(call.request(), i)) {
                 call.reply().bulk(GeoCell.ofScore(set.score()).geohash());
             } else {
                 call.reply().nullBulk();

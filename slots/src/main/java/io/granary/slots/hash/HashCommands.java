@@ -19,7 +19,6 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.packed.PackedElement;
 import java.util.List;
 
 /** The commands that set, read and remove fields of a hash by their names. */
@@ -52,7 +51,7 @@ public final class HashCommands {
                         "Returns the values of several fields of a hash.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
-        Command.of("HDEL", "key field [field ...]", HashCommands::hdel)
+        Command.of("HDEL", "key field [field ...]", HashFields.FAMILY::remove)
                 .doc("2.0.0", "O(N) where N is the number of fields to be removed.",
                         "Removes fields of a hash, and the key with the last one.")
                 .flags(WRITE, FAST)
@@ -144,25 +143,17 @@ public final class HashCommands {
             return;
         }
         hash.expect(1, longest(call.request(), 2), call.settings().limits());
-        putOrRemoveEmpty(call, hash, 2, 3);
-        call.field(2);
-        call.changed(1, "hset");
-        call.reply().integer(1);
-    }
-
-    private static void putOrRemoveEmpty(SlotCall call, HashValue hash, int fieldArg, int valueArg) {
         try {
-            put(call, hash, fieldArg, valueArg, HashValue.NO_EXPIRY);
+            put(call, hash, 2, 3, HashValue.NO_EXPIRY);
         } catch (MemoryExhaustedException full) {
             if (hash.size() == 0) {
                 call.store().remove(hash.record(), call.hash(1));
             }
             throw full;
         }
-    }
-
-    private static void hdel(SlotCall call) {
-        HashFields.FAMILY.remove(call);
+        call.field(2);
+        call.changed(1, "hset");
+        call.reply().integer(1);
     }
 
     // -- reading
@@ -180,14 +171,10 @@ public final class HashCommands {
     /** Replies the value of a field, or null if the field does not exist. */
     static void replyValue(SlotCall call, HashValue hash, int arg) {
         if (LiveFields.find(call, hash, arg)) {
-            reply(call, hash.value());
+            hash.value().reply(call.reply());
         } else {
             call.reply().nullBulk();
         }
-    }
-
-    static void reply(SlotCall call, PackedElement element) {
-        element.reply(call.reply());
     }
 
     private static void hmget(SlotCall call) {
@@ -196,7 +183,7 @@ public final class HashCommands {
         long before = hash == null ? 0 : hash.size();
         for (int i = 2; i < call.argc(); i++) {
             if (hash != null && LiveFields.find(call, hash, i, null)) {
-                reply(call, hash.value());
+                hash.value().reply(call.reply());
             } else {
                 call.reply().nullBulk();
             }
@@ -241,10 +228,10 @@ public final class HashCommands {
                     continue;
                 }
                 if (fields) {
-                    reply(call, cursor.field());
+                    cursor.field().reply(call.reply());
                 }
                 if (values) {
-                    reply(call, cursor.value());
+                    cursor.value().reply(call.reply());
                 }
                 count++;
             }

@@ -117,8 +117,7 @@ public final class HashKind implements ValueKind {
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long expiryMs = Listpack.integer(bytes, Listpack.skip(bytes, at, 2));
             if (expiryMs > 0) {
-                effects.request(store, record, 6, "HPEXPIREAT")
-                        .arg(expiryMs).arg("FIELDS").arg(1).argCopy(element.read(bytes, at));
+                effects.request(store, record, 6, "HPEXPIREAT").arg(expiryMs).arg("FIELDS").arg(1).argCopy(element.read(bytes, at));
             }
         }
     }

@@ -156,9 +156,9 @@ public final class HashRandomCommands {
             if (withValues && call.reply().resp3()) {
                 call.reply().array(2);
             }
-            HashCommands.reply(call, name);
+            name.reply(call.reply());
             if (withValues) {
-                HashCommands.reply(call, value);
+                value.reply(call.reply());
             }
         }
     }
@@ -173,9 +173,9 @@ public final class HashRandomCommands {
             if (call.isPast(expiryMs) || !scan.matches(field.bytes(), field.offset(), field.length())) {
                 return;
             }
-            HashCommands.reply(call, field);
+            field.reply(call.reply());
             if (!scan.noValues()) {
-                HashCommands.reply(call, value);
+                value.reply(call.reply());
             }
             scan.replied(scan.noValues() ? 1 : 2);
         }));

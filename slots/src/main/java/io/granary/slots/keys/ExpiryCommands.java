@@ -18,14 +18,18 @@ import java.util.List;
 /** The commands that set and read the expiry of a key. */
 public final class ExpiryCommands {
 
+    private static final int SECOND_MS = 1000;
+
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.GENERIC,
-        Command.of("EXPIRE", "key seconds [NX | XX | GT | LT]", ExpiryCommands::expire)
+        Command.of("EXPIRE", "key seconds [NX | XX | GT | LT]",
+                (SlotCall call) -> changeExpiry(call, call.nowMs(), SECOND_MS, "expire"))
                 .doc("1.0.0", "O(1)", "Sets the expiration time of a key in seconds.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
                 .history("7.0.0", "Added options: `NX`, `XX`, `GT` and `LT`."),
-        Command.of("EXPIREAT", "key unix-time-seconds [NX | XX | GT | LT]", ExpiryCommands::expireat)
+        Command.of("EXPIREAT", "key unix-time-seconds [NX | XX | GT | LT]",
+                (SlotCall call) -> changeExpiry(call, 0, SECOND_MS, "expireat"))
                 .doc("1.2.0", "O(1)", "Sets the expiration time of a key to a Unix timestamp.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
@@ -38,12 +42,14 @@ public final class ExpiryCommands {
                 .doc("2.2.0", "O(1)", "Removes the expiration time of a key.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE),
-        Command.of("PEXPIRE", "key milliseconds [NX | XX | GT | LT]", ExpiryCommands::pexpire)
+        Command.of("PEXPIRE", "key milliseconds [NX | XX | GT | LT]",
+                (SlotCall call) -> changeExpiry(call, call.nowMs(), 1, "pexpire"))
                 .doc("2.6.0", "O(1)", "Sets the expiration time of a key in milliseconds.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
                 .history("7.0.0", "Added options: `NX`, `XX`, `GT` and `LT`."),
-        Command.of("PEXPIREAT", "key unix-time-milliseconds [NX | XX | GT | LT]", ExpiryCommands::pexpireat)
+        Command.of("PEXPIREAT", "key unix-time-milliseconds [NX | XX | GT | LT]",
+                (SlotCall call) -> changeExpiry(call, 0, 1, "pexpireat"))
                 .doc("2.6.0", "O(1)", "Sets the expiration time of a key to a Unix milliseconds timestamp.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
@@ -66,7 +72,6 @@ public final class ExpiryCommands {
                 .history("2.8.0", "Added the -2 reply."));
 
     private static final long NO_EXPIRY = -1;
-    private static final int SECOND_MS = 1000;
 
     /** The reply for a missing key. */
     private static final int MISSING = -2;
@@ -77,22 +82,6 @@ public final class ExpiryCommands {
     private static final int LT = 1 << 3;
 
     private ExpiryCommands() {}
-
-    private static void expire(SlotCall call) {
-        changeExpiry(call, call.nowMs(), SECOND_MS, "expire");
-    }
-
-    private static void pexpire(SlotCall call) {
-        changeExpiry(call, call.nowMs(), 1, "pexpire");
-    }
-
-    private static void expireat(SlotCall call) {
-        changeExpiry(call, 0, SECOND_MS, "expireat");
-    }
-
-    private static void pexpireat(SlotCall call) {
-        changeExpiry(call, 0, 1, "pexpireat");
-    }
 
     private static void changeExpiry(SlotCall call, long baseMs, int unitMs, String fullName) {
         int conditions = conditions(call);

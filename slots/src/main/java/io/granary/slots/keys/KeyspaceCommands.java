@@ -33,7 +33,7 @@ public final class KeyspaceCommands {
                 .flags(READONLY, FAST, WHOLE_KEYSPACE)
                 .categories(KEYSPACE)
                 .tips("request_policy:all_shards", "response_policy:agg_sum"),
-        Command.of("FLUSHALL", "[ASYNC | SYNC]", KeyspaceCommands::flushall)
+        Command.of("FLUSHALL", "[ASYNC | SYNC]", (SlotCall call) -> flush(call, true))
                 .doc("1.0.0", "O(N) where N is the total number of keys in all databases",
                         "Removes all keys from all databases.")
                 .group(Group.SERVER)
@@ -42,7 +42,7 @@ public final class KeyspaceCommands {
                 .tips("request_policy:all_shards", "response_policy:all_succeeded")
                 .history("4.0.0", "Added the `ASYNC` flushing mode modifier.")
                 .history("6.2.0", "Added the `SYNC` flushing mode modifier."),
-        Command.of("FLUSHDB", "[ASYNC | SYNC]", KeyspaceCommands::flushdb)
+        Command.of("FLUSHDB", "[ASYNC | SYNC]", (SlotCall call) -> flush(call, false))
                 .doc("1.0.0", "O(N) where N is the number of keys in the selected database",
                         "Remove all keys from the current database.")
                 .group(Group.SERVER)
@@ -83,14 +83,6 @@ public final class KeyspaceCommands {
 
     private static void dbsize(SlotCall call) {
         call.reply().integer(call.keyspace().sizeForClients(call.database()));
-    }
-
-    private static void flushall(SlotCall call) {
-        flush(call, true);
-    }
-
-    private static void flushdb(SlotCall call) {
-        flush(call, false);
     }
 
     /**

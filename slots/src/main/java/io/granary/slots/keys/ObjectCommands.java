@@ -5,6 +5,7 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.CommandFlag.STALE;
 import static io.granary.slots.command.KeyFlag.RO;
 
+import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
@@ -16,6 +17,7 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.IntegerText;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /** OBJECT: the encoding of a value, and its use. */
 public final class ObjectCommands {
@@ -24,12 +26,12 @@ public final class ObjectCommands {
             Group.GENERIC,
         Command.<SlotCall>container("OBJECT")
                 .doc("2.2.3", "Depends on subcommand.", "A container for object introspection commands."),
-        Command.of("OBJECT ENCODING", "key", ObjectCommands::objectEncoding)
+        Command.of("OBJECT ENCODING", "key", ofRecord(ObjectCommands::objectEncoding))
                 .doc("2.2.3", "O(1)", "Returns the internal encoding of a Redis object.")
                 .flags(READONLY)
                 .keys(RO)
                 .tips("nondeterministic_output"),
-        Command.of("OBJECT FREQ", "key", ObjectCommands::objectFreq)
+        Command.of("OBJECT FREQ", "key", ofRecord(ObjectCommands::objectFreq))
                 .doc("4.0.0", "O(1)", "Returns the logarithmic access frequency counter of a Redis object.")
                 .flags(READONLY)
                 .keys(RO)
@@ -37,12 +39,12 @@ public final class ObjectCommands {
         Command.of("OBJECT HELP", "", ObjectCommands::objectHelp)
                 .doc("6.2.0", "O(1)", "Returns helpful text about the different subcommands.")
                 .flags(LOADING, STALE),
-        Command.of("OBJECT IDLETIME", "key", ObjectCommands::objectIdletime)
+        Command.of("OBJECT IDLETIME", "key", ofRecord(ObjectCommands::objectIdletime))
                 .doc("2.2.3", "O(1)", "Returns the time since the last access to a Redis object.")
                 .flags(READONLY)
                 .keys(RO)
                 .tips("nondeterministic_output"),
-        Command.of("OBJECT REFCOUNT", "key", ObjectCommands::objectRefcount)
+        Command.of("OBJECT REFCOUNT", "key", ofRecord(ObjectCommands::objectRefcount))
                 .doc("2.2.3", "O(1)", "Returns the reference count of a value of a key.")
                 .flags(READONLY)
                 .keys(RO)
@@ -75,23 +77,25 @@ public final class ObjectCommands {
         HELP.write(call.request(), call.reply());
     }
 
-    private static void objectEncoding(SlotCall call) {
-        long record = call.inspect(2);
-        if (record == SlotStore.NONE) {
-            call.reply().nullBulk();
-        } else {
-            SlotStore keys = call.store();
-            call.reply().bulk(ValueType.of(keys.type(record)).textOf(Encoding.of(keys.encoding(record))));
-        }
+    /** The body of a subcommand that replies a fact about the record of its key. The reply for a missing key is null. */
+    private static Body<SlotCall> ofRecord(ObjLongConsumer<SlotCall> reply) {
+        return call -> {
+            long record = call.inspect(2);
+            if (record == SlotStore.NONE) {
+                call.reply().nullBulk();
+            } else {
+                reply.accept(call, record);
+            }
+        };
     }
 
-    private static void objectRefcount(SlotCall call) {
-        long record = call.inspect(2);
-        if (record == SlotStore.NONE) {
-            call.reply().nullBulk();
-        } else {
-            call.reply().integer(isShared(call, record) ? SHARED_REFERENCES : 1);
-        }
+    private static void objectEncoding(SlotCall call, long record) {
+        SlotStore keys = call.store();
+        call.reply().bulk(ValueType.of(keys.type(record)).textOf(Encoding.of(keys.encoding(record))));
+    }
+
+    private static void objectRefcount(SlotCall call, long record) {
+        call.reply().integer(isShared(call, record) ? SHARED_REFERENCES : 1);
     }
 
     private static boolean isShared(SlotCall call, long record) {
@@ -103,24 +107,14 @@ public final class ObjectCommands {
         return value >= 0 && value < SHARED_INTEGERS;
     }
 
-    private static void objectIdletime(SlotCall call) {
-        long record = call.inspect(2);
-        if (record == SlotStore.NONE) {
-            call.reply().nullBulk();
-            return;
-        }
+    private static void objectIdletime(SlotCall call, long record) {
         if (call.countsFrequency(call.store(), record)) {
             throw Errors.err("An LFU maxmemory policy is selected, idle time not tracked." + SWITCHING);
         }
         call.reply().integer(call.policy(call.store(), record).idleSeconds(call.store().accessClock(record), call.nowMs()));
     }
 
-    private static void objectFreq(SlotCall call) {
-        long record = call.inspect(2);
-        if (record == SlotStore.NONE) {
-            call.reply().nullBulk();
-            return;
-        }
+    private static void objectFreq(SlotCall call, long record) {
         if (!call.countsFrequency(call.store(), record)) {
             throw Errors.err("An LFU maxmemory policy is not selected, access frequency not tracked." + SWITCHING);
         }

@@ -78,7 +78,7 @@ public final class BlockingListCommands {
                 cursor.next();
                 call.reply().array(2);
                 call.reply().bulk(request.bytes(), request.offset(i), request.length(i));
-                ListCommands.reply(call, cursor.element());
+                cursor.element().reply(call.reply());
                 ListCommands.removeAtEnd(call, i, list, end, 1);
                 if (call.recording()) {
                     call.rewrite(2).arg(end.popCommand).arg(request, i);

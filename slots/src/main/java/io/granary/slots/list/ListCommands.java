@@ -17,7 +17,6 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.MultiPop;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -127,7 +126,7 @@ public final class ListCommands {
         } else {
             ListCursor first = list.readFrom(end == ListEnd.LEFT ? 0 : list.size() - 1, false);
             first.next();
-            reply(call, first.element());
+            first.element().reply(call.reply());
             removeAtEnd(call, 1, list, end, 1);
         }
     }
@@ -140,7 +139,7 @@ public final class ListCommands {
         if (popped > 0) {
             ListCursor cursor = list.readFrom(end == ListEnd.LEFT ? 0 : size - 1, end == ListEnd.RIGHT);
             for (long i = 0; i < popped && cursor.next(); i++) {
-                reply(call, cursor.element());
+                cursor.element().reply(call.reply());
             }
             removeAtEnd(call, keyArg, list, end, popped);
         }
@@ -167,10 +166,6 @@ public final class ListCommands {
         } else {
             list.shrink(call.settings().limits());
         }
-    }
-
-    static void reply(SlotCall call, PackedElement element) {
-        element.reply(call.reply());
     }
 
     private static void lmpop(SlotCall call) {

@@ -79,9 +79,4 @@ public final class ListCursor {
     public PackedElement element() {
         return element;
     }
-
-    /** Whether the element is this string. */
-    boolean isEqual(MemorySegment bytes, long offset, int length) {
-        return element.isEqual(bytes, offset, length);
-    }
 }

@@ -89,7 +89,7 @@ public final class ListElementCommands {
         } else {
             ListCursor cursor = list.readFrom(index, false);
             cursor.next();
-            ListCommands.reply(call, cursor.element());
+            cursor.element().reply(call.reply());
         }
     }
 
@@ -112,7 +112,7 @@ public final class ListElementCommands {
         call.reply().array(last - first + 1);
         ListCursor cursor = list.readFrom(first, false);
         for (long i = first; i <= last && cursor.next(); i++) {
-            ListCommands.reply(call, cursor.element());
+            cursor.element().reply(call.reply());
         }
     }
 
@@ -164,7 +164,7 @@ public final class ListElementCommands {
         long index = 0;
         ListCursor cursor = list.from(0, false);
         while (cursor.next()) {
-            if (cursor.isEqual(request.bytes(), request.offset(3), request.length(3))) {
+            if (cursor.element().isEqual(request.bytes(), request.offset(3), request.length(3))) {
                 list.insert(after ? index + 1 : index, request.bytes(), request.offset(4), request.length(4));
                 call.changed(1, "linsert");
                 call.reply().integer(list.size());

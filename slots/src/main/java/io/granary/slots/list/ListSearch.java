@@ -69,7 +69,7 @@ final class ListSearch {
         long matches = 0;
         long told = 0;
         for (long looked = 0; looked < lookedMax && told < count && cursor.next(); looked++) {
-            if (cursor.isEqual(request.bytes(), request.offset(2), request.length(2)) && ++matches >= rank) {
+            if (cursor.element().isEqual(request.bytes(), request.offset(2), request.length(2)) && ++matches >= rank) {
                 match.accept(backwards ? size - looked - 1 : looked);
                 told++;
             }

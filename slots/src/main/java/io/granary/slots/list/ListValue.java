@@ -213,7 +213,7 @@ public final class ListValue {
         long index = backwards ? size - 1 : 0;
         ListCursor cursor = from(index, backwards);
         while (removed < max && cursor.next()) {
-            boolean equal = cursor.isEqual(bytes, offset, length);
+            boolean equal = cursor.element().isEqual(bytes, offset, length);
             if (equal) {
                 remove(index, 1);
                 removed++;

@@ -154,7 +154,7 @@ public final class MoveManyCommands {
         call.reply().array(moved);
         ListCursor cursor = movedOf(target, moved, false);
         for (long i = 0; i < moved && cursor.next(); i++) {
-            ListCommands.reply(call, cursor.element());
+            cursor.element().reply(call.reply());
         }
     }
 

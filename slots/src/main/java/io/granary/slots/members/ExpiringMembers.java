@@ -9,6 +9,7 @@ public interface ExpiringMembers extends ExpiringValue {
 
     /** The earlier one of two expiries, each of which may be missing. */
     static long earlier(long oneMs, long otherMs) {
+        // without an expiry, the number is the highest if it is unsigned
         return Long.compareUnsigned(oneMs, otherMs) < 0 ? oneMs : otherMs;
     }
 

@@ -15,7 +15,6 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.NativeBytes;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The commands on whole paths of a path hash. */
 public final class PathCommands {
@@ -75,8 +74,8 @@ public final class PathCommands {
             call.reply().integer(0);
             return;
         }
-        value.own(many ? prefix(call, 2) : key(call).path(call.request(), 2));
-        long deleted = many ? deleteAll(call, value) : Math.min(1, value.remove(key(call).path(call.request(), 2)));
+        value.own(many ? prefix(call, 2) : PathKey.of(call, 2));
+        long deleted = many ? deleteAll(call, value) : Math.min(1, value.remove(PathKey.of(call, 2)));
         if (deleted > 0) {
             call.changedMany(deleted);
             value.removed(call, "phpathdel");
@@ -104,7 +103,7 @@ public final class PathCommands {
 
     private static void exists(SlotCall call) {
         PathHashValue value = PathHashValue.toRead(call);
-        call.reply().integer(value != null && value.find(key(call).path(call.request(), 2)) ? 1 : 0);
+        call.reply().integer(value != null && value.find(PathKey.of(call, 2)) ? 1 : 0);
     }
 
     private static void count(SlotCall call) {
@@ -126,10 +125,7 @@ public final class PathCommands {
     }
 
     /** Moves from an entry to the next path. Returns false after the last one. {@code next} is only used by this method. */
-    static boolean nextPath(@Nullable PathHashValue value, PathKey next) {
-        if (value == null) {
-            return false;
-        }
+    static boolean nextPath(PathHashValue value, PathKey next) {
         NativeBytes path = value.entry().path();
         return value.seek(next.path(path.segment(), 0, path.length()).behind());
     }

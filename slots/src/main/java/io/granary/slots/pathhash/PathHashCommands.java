@@ -77,7 +77,7 @@ public final class PathHashCommands {
         }
         PathHashValue value = PathHashValue.toWrite(call);
         if (onlyNew || onlyPresent) {
-            PathKey key = new PathKey(call.buffer(0)).path(call.request(), 2);
+            PathKey key = PathKey.of(call, 2);
             for (int i = group.first(); i < group.end(); i += 2) {
                 if ((value != null && value.find(key.field(call.request(), i))) != onlyPresent) {
                     call.reply().nullBulk();
@@ -151,7 +151,7 @@ public final class PathHashCommands {
             call.reply().integer(0);
             return;
         }
-        PathKey key = new PathKey(call.buffer(0)).path(call.request(), 2);
+        PathKey key = PathKey.of(call, 2);
         long deleted = 0;
         if (call.argc() == 3) {
             value.own(key);
@@ -175,7 +175,7 @@ public final class PathHashCommands {
     private static void get(SlotCall call) {
         PathHashValue value = PathHashValue.toRead(call);
         call.reply().array(call.argc() - 3L);
-        reply(call, value, 2, 3, call.argc());
+        replyFields(call, value, PathKey.of(call, 2), 3, call.argc());
     }
 
     private static void getMany(SlotCall call) {
@@ -183,12 +183,8 @@ public final class PathHashCommands {
         PathHashValue value = PathHashValue.toRead(call);
         call.reply().array(groups.stream().mapToLong(group -> group.end() - group.first()).sum());
         for (FieldGroup group : groups) {
-            reply(call, value, group.path(), group.first(), group.end());
+            replyFields(call, value, PathKey.of(call, group.path()), group.first(), group.end());
         }
-    }
-
-    private static void reply(SlotCall call, @Nullable PathHashValue value, int path, int first, int end) {
-        replyFields(call, value, new PathKey(call.buffer(0)).path(call.request(), path), first, end);
     }
 
     /** Writes the values of the fields in some arguments, with nulls for the missing ones. */
@@ -207,7 +203,7 @@ public final class PathHashCommands {
         if (value == null) {
             call.reply().map(0);
         } else {
-            replyAll(call, value, new PathKey(call.buffer(0)).path(call.request(), 2));
+            replyAll(call, value, PathKey.of(call, 2));
         }
     }
 

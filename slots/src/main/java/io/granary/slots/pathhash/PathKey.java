@@ -3,6 +3,7 @@ package io.granary.slots.pathhash;
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
@@ -31,6 +32,11 @@ final class PathKey {
     /** @param into an empty string that becomes the key */
     PathKey(NativeBytes into) {
         bytes = into;
+    }
+
+    /** The key of the path in an argument. It uses the first buffer of the call. */
+    static PathKey of(SlotCall call, int argument) {
+        return new PathKey(call.buffer(0)).path(call.request(), argument);
     }
 
     NativeBytes bytes() {

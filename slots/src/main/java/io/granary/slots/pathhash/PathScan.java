@@ -111,7 +111,7 @@ final class PathScan {
         MemorySegment last = last(call, 3);
         Glob pattern = scan.filter == 0 ? null : new Glob(call.request().toBytes(scan.filter), false);
         PathHashValue value = PathHashValue.toRead(call);
-        PathKey path = new PathKey(call.buffer(0)).path(call.request(), 2);
+        PathKey path = PathKey.of(call, 2);
         long count = last == null && value != null && hasFewFields(value, path) ? Long.MAX_VALUE : scan.count;
         long mark = call.reply().buffer().mark();
         long replied = 0;

@@ -14,11 +14,13 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.members.ExpiringMembers;
 import io.granary.slots.packed.PackedElement;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
 
 /** The commands that intersect, unite and subtract sets. A result is built outside of the keyspace, and stored when it is complete. */
@@ -46,7 +48,7 @@ public final class SetAlgebraCommands {
                 .flags(WRITE, DENYOOM)
                 .keys(OW, UPDATE)
                 .keys(RO, ACCESS),
-        Command.of("SUNION", "key [key ...]", SetAlgebraCommands::sunion)
+        Command.of("SUNION", "key [key ...]", (SlotCall call) -> reply(call, SetAlgebraCommands::unite))
                 .doc("1.0.0", "O(N) where N is the total number of elements in all given sets.",
                         "Returns the members of several sets.")
                 .flags(READONLY)
@@ -62,19 +64,21 @@ public final class SetAlgebraCommands {
                         "Returns the number of members of the first of several sets that no other has.")
                 .flags(READONLY)
                 .keys(RO, ACCESS),
-        Command.of("SUNIONSTORE", "destination key [key ...]", SetAlgebraCommands::sunionstore)
+        Command.of("SUNIONSTORE", "destination key [key ...]",
+                (SlotCall call) -> store(call, "sunionstore", SetAlgebraCommands::unite))
                 .doc("1.0.0", "O(N) where N is the total number of elements in all given sets.",
                         "Stores the members of several sets in a key.")
                 .flags(WRITE, DENYOOM)
                 .keys(OW, UPDATE)
                 .keys(RO, ACCESS),
-        Command.of("SDIFF", "key [key ...]", SetAlgebraCommands::sdiff)
+        Command.of("SDIFF", "key [key ...]", (SlotCall call) -> reply(call, SetAlgebraCommands::subtract))
                 .doc("1.0.0", "O(N) where N is the total number of elements in all given sets.",
                         "Returns the members of the first of several sets that no other has.")
                 .flags(READONLY)
                 .keys(RO, ACCESS)
                 .tips("nondeterministic_output_order"),
-        Command.of("SDIFFSTORE", "destination key [key ...]", SetAlgebraCommands::sdiffstore)
+        Command.of("SDIFFSTORE", "destination key [key ...]",
+                (SlotCall call) -> store(call, "sdiffstore", SetAlgebraCommands::subtract))
                 .doc("1.0.0", "O(N) where N is the total number of elements in all given sets.",
                         "Stores the members of the first of several sets that no other has in a key.")
                 .flags(WRITE, DENYOOM)
@@ -105,21 +109,27 @@ public final class SetAlgebraCommands {
     private static void sinter(SlotCall call) {
         SetValue[] sets = sets(call, 1, call.argc());
         long mark = call.reply().buffer().mark();
-        long count = intersect(sets, Long.MAX_VALUE, (member, _) -> SetCommands.reply(call, member));
+        long count = intersect(sets, Long.MAX_VALUE, (member, _) -> member.reply(call.reply()));
         call.reply().setBefore(mark, count);
     }
 
     private static void sintercard(SlotCall call) {
         int behindKeys = behindKeys(call);
+        long limit = limit(call, behindKeys, false);
+        call.reply().integer(intersect(sets(call, 2, behindKeys), limit, (_, _) -> { }));
+    }
+
+    /** Reads the options of a command that counts members. Returns the most members to count. */
+    private static long limit(SlotCall call, int firstOption, boolean mayApproximate) {
         long limit = 0;
-        for (int i = behindKeys; i < call.argc(); i += 2) {
-            if (!call.is(i, "LIMIT") || i + 1 == call.argc()) {
+        for (int i = firstOption; i < call.argc(); i++) {
+            if (call.is(i, "LIMIT") && i + 1 < call.argc()) {
+                limit = Arguments.atLeast(0, call.request(), ++i, "LIMIT can't be negative");
+            } else if (!mayApproximate || !call.is(i, "APPROX")) {
                 throw Errors.SYNTAX;
             }
-            limit = Arguments.atLeast(0, call.request(), i + 1, "LIMIT can't be negative");
         }
-        SetValue[] sets = sets(call, 2, behindKeys);
-        call.reply().integer(intersect(sets, limit == 0 ? Long.MAX_VALUE : limit, (_, _) -> { }));
+        return limit == 0 ? Long.MAX_VALUE : limit;
     }
 
     /** The argument behind the keys. The first argument is their number. */
@@ -170,27 +180,26 @@ public final class SetAlgebraCommands {
     private static long earliest(SetValue[] sets, long inFirst) {
         long earliestMs = inFirst;
         for (int i = 1; i < sets.length; i++) {
-            // without an expiry, the number is the highest if it is unsigned
-            earliestMs = Long.compareUnsigned(sets[i].expiryMs(), earliestMs) < 0 ? sets[i].expiryMs() : earliestMs;
+            earliestMs = ExpiringMembers.earlier(sets[i].expiryMs(), earliestMs);
         }
         return earliestMs;
     }
 
-    // -- union
+    // -- union and difference
 
-    private static void sunion(SlotCall call) {
+    private static void reply(SlotCall call, BiConsumer<SetValue[], SetResult> operation) {
         SetValue[] sets = sets(call, 1, call.argc());
         try (SetResult result = new SetResult(call, Encoding.INTSET)) {
-            unite(sets, result);
+            operation.accept(sets, result);
             result.reply();
         }
     }
 
-    private static void sunionstore(SlotCall call) {
+    private static void store(SlotCall call, String event, BiConsumer<SetValue[], SetResult> operation) {
         SetValue[] sets = sources(call);
         try (SetResult result = new SetResult(call, Encoding.INTSET)) {
-            unite(sets, result);
-            result.store("sunionstore");
+            operation.accept(sets, result);
+            result.store(event);
         }
     }
 
@@ -214,16 +223,8 @@ public final class SetAlgebraCommands {
     /** Replies the number of members in a union or a difference, or the limit if there are more. */
     private static void count(SlotCall call, boolean ofUnion) {
         int behindKeys = behindKeys(call);
-        long limit = 0;
-        for (int i = behindKeys; i < call.argc(); i++) {
-            if (call.is(i, "LIMIT") && i + 1 < call.argc()) {
-                limit = Arguments.atLeast(0, call.request(), ++i, "LIMIT can't be negative");
-            } else if (!ofUnion || !call.is(i, "APPROX")) {
-                throw Errors.SYNTAX;
-            }
-        }
+        long most = limit(call, behindKeys, ofUnion);
         SetValue[] sets = sets(call, 2, behindKeys);
-        long most = limit == 0 ? Long.MAX_VALUE : limit;
         call.reply().integer(ofUnion ? countUnion(call, sets, most) : countDifference(sets, most));
     }
 
@@ -246,24 +247,6 @@ public final class SetAlgebraCommands {
             count += inNoOther(sets, cursor.member()) ? 1 : 0;
         }
         return count;
-    }
-
-    // -- difference
-
-    private static void sdiff(SlotCall call) {
-        SetValue[] sets = sets(call, 1, call.argc());
-        try (SetResult result = new SetResult(call, Encoding.INTSET)) {
-            subtract(sets, result);
-            result.reply();
-        }
-    }
-
-    private static void sdiffstore(SlotCall call) {
-        SetValue[] sets = sources(call);
-        try (SetResult result = new SetResult(call, Encoding.INTSET)) {
-            subtract(sets, result);
-            result.store("sdiffstore");
-        }
     }
 
     private static void subtract(SetValue[] sets, SetResult result) {

@@ -18,7 +18,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.packed.PackedElement;
 import java.util.List;
 
 /** The commands on the members of one set, and SMOVE. */
@@ -32,7 +31,7 @@ public final class SetCommands {
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
                 .history("2.4.0", "Accepts multiple `member` arguments."),
-        Command.of("SREM", "key member [member ...]", SetCommands::srem)
+        Command.of("SREM", "key member [member ...]", SetMembers.FAMILY::remove)
                 .doc("1.0.0", "O(N) where N is the number of members to be removed.",
                         "Removes members from a set, and the key with the last one.")
                 .flags(WRITE, FAST)
@@ -86,10 +85,6 @@ public final class SetCommands {
             call.alsoChanged(call.store(), 1, "sadd");
         }
         call.reply().integer(call.changes());
-    }
-
-    private static void srem(SlotCall call) {
-        SetMembers.FAMILY.remove(call);
     }
 
     private static void smove(SlotCall call) {
@@ -194,12 +189,8 @@ public final class SetCommands {
     static void replyMembers(SlotCall call, SetValue set) {
         SetCursor cursor = new SetCursor(set);
         while (cursor.next()) {
-            reply(call, cursor.member());
+            cursor.member().reply(call.reply());
         }
-    }
-
-    static void reply(SlotCall call, PackedElement member) {
-        member.reply(call.reply());
     }
 
     private static void scard(SlotCall call) {

@@ -79,7 +79,7 @@ public final class SetRandomCommands {
         }
         PackedElement member = new PackedElement();
         long index = any(call, set, member);
-        SetCommands.reply(call, member);
+        member.reply(call.reply());
         NativeBytes removed = call.buffer(0);
         removed.append(member.bytes(), member.offset(), member.length());
         set.removeAt(index);
@@ -142,7 +142,7 @@ public final class SetRandomCommands {
         try {
             for (; left > 0; left--) {
                 set.at(ranks[left - 1], member);
-                SetCommands.reply(call, member);
+                member.reply(call.reply());
                 members.add(member.bytes(), member.offset(), member.length());
                 set.removeAt(ranks[left - 1]);
                 end = removed.length();
@@ -197,7 +197,7 @@ public final class SetRandomCommands {
 
     private static void replyAny(SlotCall call, SetValue set, PackedElement member) {
         any(call, set, member);
-        SetCommands.reply(call, member);
+        member.reply(call.reply());
     }
 
     private static void replyWithRepetition(SlotCall call, SetValue set, long count) {
@@ -214,7 +214,7 @@ public final class SetRandomCommands {
             PackedElement member = new PackedElement();
             RandomRanks.forEach(call.random(), set.size(), count, rank -> {
                 set.at(rank, member);
-                SetCommands.reply(call, member);
+                member.reply(call.reply());
             });
             return;
         }
@@ -224,7 +224,7 @@ public final class SetRandomCommands {
             for (; next[0] <= rank; next[0]++) {
                 cursor.next();
             }
-            SetCommands.reply(call, cursor.member());
+            cursor.member().reply(call.reply());
         });
     }
 
@@ -237,7 +237,7 @@ public final class SetRandomCommands {
 
     private static void reply(SlotCall call, ElementScan scan, PackedElement member) {
         if (scan.matches(member.bytes(), member.offset(), member.length())) {
-            SetCommands.reply(call, member);
+            member.reply(call.reply());
             scan.replied(1);
         }
     }

@@ -72,7 +72,7 @@ final class MemberMove implements AutoCloseable {
         call.reply().array(moved.count());
         moved.forEach((member, score, _) -> {
             call.reply().array(2);
-            MemberReply.member(call, member);
+            member.reply(call.reply());
             call.reply().dbl(score);
         });
     }
@@ -98,8 +98,7 @@ final class MemberMove implements AutoCloseable {
         Effects removal = call.rewrite(2 + count).arg("ZREM").arg(call.request(), SOURCE);
         moved.forEach((member, _, _) -> removal.argCopy(member));
         Effects addition = call.rewrite(2 + 2 * count).arg("ZADD").arg(call.request(), TARGET);
-        moved.forEach((member, score, _) ->
-                addition.arg(DoubleText.of(score)).argCopy(member));
+        moved.forEach((member, score, _) -> addition.arg(DoubleText.of(score)).argCopy(member));
         moved.forEach((member, _, expiryMs) -> {
             if (expiryMs == PERSISTED) {
                 SortedSetMembers.repeatPersist(call, TARGET, member);

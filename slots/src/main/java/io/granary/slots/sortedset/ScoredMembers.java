@@ -1,5 +1,6 @@
 package io.granary.slots.sortedset;
 
+import io.granary.resp.Request;
 import io.granary.slots.command.PackedScan;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -202,6 +203,11 @@ public abstract class ScoredMembers implements ExpiringMembers {
         score = PackedScore.read(memory, element);
         expiryMs = PackedScore.expiryMs(memory, element);
         return isVisible(expiryMs);
+    }
+
+    /** As the other method, for the member in an argument. */
+    public final boolean find(Request request, int arg) {
+        return find(request.bytes(), request.offset(arg), request.length(arg));
     }
 
     /** The score of the found member. */

@@ -106,7 +106,7 @@ public final class SortedSetAlgebraCommands {
             if (operation.isNew()) {
                 result.repeatMembers();
             }
-            result.store(name);
+            result.store(1, name);
         }
     }
 }

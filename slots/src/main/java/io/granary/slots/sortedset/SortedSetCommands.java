@@ -10,11 +10,11 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
-import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The commands on members of a sorted set that the arguments name. */
 public final class SortedSetCommands {
@@ -35,7 +35,7 @@ public final class SortedSetCommands {
                         "Adds to the score of a member of a sorted set; a missing member counts as 0.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, ACCESS, UPDATE),
-        Command.of("ZREM", "key member [member ...]", SortedSetCommands::zrem)
+        Command.of("ZREM", "key member [member ...]", SortedSetMembers.FAMILY::remove)
                 .doc("1.2.0", "O(M*log(N)) with N being the number of elements in the sorted set and M the number of "
                         + "elements to be removed.", "Removes members from a sorted set, and the key with the last one.")
                 .flags(WRITE, FAST)
@@ -57,15 +57,6 @@ public final class SortedSetCommands {
 
     private SortedSetCommands() {}
 
-    private static boolean find(SlotCall call, SortedSetValue set, int memberArg) {
-        Request request = call.request();
-        return set.find(request.bytes(), request.offset(memberArg), request.length(memberArg));
-    }
-
-    private static void zrem(SlotCall call) {
-        SortedSetMembers.FAMILY.remove(call);
-    }
-
     private static void zcard(SlotCall call) {
         SortedSetValue set = SortedSetValue.toSearch(call, 1);
         // a replica counts what its other commands show
@@ -73,12 +64,12 @@ public final class SortedSetCommands {
     }
 
     private static void zscore(SlotCall call) {
-        SortedSetValue set = SortedSetValue.toSearch(call, 1);
-        replyScore(call, set != null && find(call, set, 2) ? set.score() : Double.NaN);
+        replyScore(call, SortedSetValue.toSearch(call, 1), 2);
     }
 
-    /** Replies a score. NaN stands for a missing member, for which the reply is null. */
-    private static void replyScore(SlotCall call, double score) {
+    /** Replies the score of the member in an argument, or null if the member is missing. */
+    private static void replyScore(SlotCall call, @Nullable SortedSetValue set, int memberArg) {
+        double score = set != null && set.find(call.request(), memberArg) ? set.score() : Double.NaN;
         if (Double.isNaN(score)) {
             call.reply().nullBulk();
         } else {
@@ -90,7 +81,7 @@ public final class SortedSetCommands {
         SortedSetValue set = SortedSetValue.toSearch(call, 1);
         call.reply().array(call.argc() - 2L);
         for (int i = 2; i < call.argc(); i++) {
-            replyScore(call, set != null && find(call, set, i) ? set.score() : Double.NaN);
+            replyScore(call, set, i);
         }
     }
 }

@@ -90,7 +90,7 @@ public final class SortedSetPopCommands {
             if (pairs) {
                 call.reply().array(2);
             }
-            MemberReply.member(call, cursor.member());
+            cursor.member().reply(call.reply());
             call.reply().dbl(cursor.score());
         }
         MemberRemoval.remove(call, keyArg, set, end == ScoreEnd.MIN ? 0 : size - count, count, end.event);

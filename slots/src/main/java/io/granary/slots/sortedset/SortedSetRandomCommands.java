@@ -46,7 +46,7 @@ public final class SortedSetRandomCommands {
             if (set == null) {
                 call.reply().nullBulk();
             } else {
-                MemberReply.member(call, at(set, call.random().nextLong(set.size())).member());
+                at(set, call.random().nextLong(set.size())).member().reply(call.reply());
             }
             return;
         }
@@ -129,7 +129,7 @@ public final class SortedSetRandomCommands {
 
     private static void reply(SlotCall call, ElementScan scan, PackedElement member, double score, boolean skiplist) {
         if (scan.matches(member.bytes(), member.offset(), member.length())) {
-            MemberReply.member(call, member);
+            member.reply(call.reply());
             if (!scan.noScores()) {
                 call.reply().bulk(skiplist
                         ? ScannedScore.text(score) : DoubleText.of(score).getBytes(StandardCharsets.US_ASCII));

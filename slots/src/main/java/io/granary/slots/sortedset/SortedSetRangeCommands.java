@@ -129,7 +129,7 @@ public final class SortedSetRangeCommands {
                     result.repeatMembers();
                 }
             }
-            result.store("zrangestore");
+            result.store(1, "zrangestore");
         }
     }
 

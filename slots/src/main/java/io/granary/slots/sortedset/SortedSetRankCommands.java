@@ -5,7 +5,6 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
 
-import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
@@ -33,37 +32,24 @@ public final class SortedSetRankCommands {
 
     /** How members with equal scores are ranked. */
     private enum Ties {
-
         /** By their bytes, so that each member has its own rank. */
-        BYTES {
-            @Override
-            long rank(SortedSetValue set, boolean fromHighest) {
-                return fromHighest ? set.size() - 1 - set.rank() : set.rank();
-            }
-        },
-
+        BYTES,
         /** All have the lowest of their ranks. */
-        MIN {
-            @Override
-            long rank(SortedSetValue set, boolean fromHighest) {
-                double score = set.score();
-                return fromHighest ? set.size() - set.countBelow(score, true) : set.countBelow(score, false);
-            }
-        },
-
+        MIN,
         /** As {@link #MIN}, but the next score has the next rank. */
-        DENSE {
-            @Override
-            long rank(SortedSetValue set, boolean fromHighest) {
-                double score = set.score();
-                return fromHighest
-                        ? set.differentBelow(Double.POSITIVE_INFINITY, true) - set.differentBelow(score, true)
-                        : set.differentBelow(score, false);
-            }
-        };
+        DENSE;
 
         /** The rank of the member that the set has found. */
-        abstract long rank(SortedSetValue set, boolean fromHighest);
+        long rank(SortedSetValue set, boolean fromHighest) {
+            double score = set.score();
+            return switch (this) {
+                case BYTES -> fromHighest ? set.size() - 1 - set.rank() : set.rank();
+                case MIN -> fromHighest ? set.size() - set.countBelow(score, true) : set.countBelow(score, false);
+                case DENSE -> fromHighest
+                        ? set.differentBelow(Double.POSITIVE_INFINITY, true) - set.differentBelow(score, true)
+                        : set.differentBelow(score, false);
+            };
+        }
     }
 
     /** The arguments behind the member. */
@@ -103,9 +89,8 @@ public final class SortedSetRankCommands {
 
     private static void rank(SlotCall call, String command, boolean fromHighest) {
         Options options = Options.of(call, command);
-        Request request = call.request();
         SortedSetValue set = SortedSetValue.toRead(call, 1);
-        if (set == null || !set.find(request.bytes(), request.offset(2), request.length(2))) {
+        if (set == null || !set.find(call.request(), 2)) {
             if (options.withScore) {
                 call.reply().nullArray();
             } else {

@@ -133,12 +133,7 @@ public final class SortedSetResult implements AutoCloseable {
         }
     }
 
-    /** Stores the set in the first key, and replaces any old value. If the set is empty, removes the key. Replies the size. */
-    public void store(String event) {
-        store(1, event);
-    }
-
-    /** As {@link #store(String)}, for the key in another argument. */
+    /** Stores the set in a key, and replaces any old value. If the set is empty, removes the key. Replies the size. */
     public void store(int keyArg, String event) {
         long size = set.size();
         if (repeatsMembers) {

@@ -43,15 +43,19 @@ final class GroupArguments {
         return group;
     }
 
-    private static CommandException noKeyOrGroup(Request request, int keyArg, int groupArg, String where) {
+    static CommandException noKeyOrGroup(Request request, int keyArg, int groupArg, String where) {
         return new CommandException("NOGROUP No such key '" + Errors.text(request, keyArg) + "' or consumer group '"
                 + Errors.text(request, groupArg) + "'" + where);
     }
 
-    /** The error for a missing group of an existing key. */
-    static CommandException noGroup(Request request, int keyArg, int groupArg) {
-        return new CommandException("NOGROUP No such consumer group '" + Errors.text(request, groupArg) + "' for key name '"
-                + Errors.text(request, keyArg) + "'");
+    /** The group of an existing stream, for XGROUP and XINFO. Throws an error if the group does not exist. */
+    static ConsumerGroup require(SlotCall call, StreamValue stream, int keyArg, int groupArg) {
+        ConsumerGroup group = find(call, stream, groupArg);
+        if (group == null) {
+            throw new CommandException("NOGROUP No such consumer group '" + Errors.text(call.request(), groupArg) + "' for key name '"
+                    + Errors.text(call.request(), keyArg) + "'");
+        }
+        return group;
     }
 
     static @Nullable Consumer consumer(SlotCall call, ConsumerGroup group, int consumerArg) {

@@ -161,7 +161,7 @@ public final class GroupCommands {
             entriesRead = entriesReadOption(call, i);
         }
         StreamValue stream = toWrite(call);
-        ConsumerGroup group = require(call, stream);
+        ConsumerGroup group = GroupArguments.require(call, stream, KEY, GROUP);
         if (call.argc() > OPTIONS + 2) {
             throw Errors.subcommandSyntax(call.request());
         }
@@ -179,14 +179,6 @@ public final class GroupCommands {
         return stream;
     }
 
-    private static ConsumerGroup require(SlotCall call, StreamValue stream) {
-        ConsumerGroup group = GroupArguments.find(call, stream, GROUP);
-        if (group == null) {
-            throw GroupArguments.noGroup(call.request(), KEY, GROUP);
-        }
-        return group;
-    }
-
     private static void destroy(SlotCall call) {
         StreamValue stream = toWrite(call);
         ConsumerGroup group = GroupArguments.find(call, stream, GROUP);
@@ -201,7 +193,7 @@ public final class GroupCommands {
     // -- consumers
 
     private static void createConsumer(SlotCall call) {
-        ConsumerGroup group = require(call, toWrite(call));
+        ConsumerGroup group = GroupArguments.require(call, toWrite(call), KEY, GROUP);
         boolean isNew = GroupArguments.consumer(call, group, CONSUMER) == null;
         if (isNew) {
             GroupArguments.createConsumer(call, group, KEY, CONSUMER);
@@ -210,7 +202,7 @@ public final class GroupCommands {
     }
 
     private static void deleteConsumer(SlotCall call) {
-        ConsumerGroup group = require(call, toWrite(call));
+        ConsumerGroup group = GroupArguments.require(call, toWrite(call), KEY, GROUP);
         Consumer consumer = GroupArguments.consumer(call, group, CONSUMER);
         long pending = 0;
         if (consumer != null && !consumer.isReleaseList()) {

@@ -5,19 +5,9 @@ import io.granary.slots.command.SlotCall;
 import java.lang.foreign.MemorySegment;
 
 /** Writes the requests that replicate the effects of a command on a consumer group. Source: streamPropagateXCLAIM in t_stream.c. */
-final class GroupEffects {
+record GroupEffects(SlotCall call, int keyArg, int groupArg) {
 
     private static final int CLAIM_ARGUMENTS = 14;
-
-    private final SlotCall call;
-    private final int keyArg;
-    private final int groupArg;
-
-    GroupEffects(SlotCall call, int keyArg, int groupArg) {
-        this.call = call;
-        this.keyArg = keyArg;
-        this.groupArg = groupArg;
-    }
 
     /**
      * Replicates that an entry is now pending for the consumer that an argument names.

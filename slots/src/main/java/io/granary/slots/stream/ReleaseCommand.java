@@ -45,8 +45,7 @@ public final class ReleaseCommand {
         StreamValue found = StreamValue.toWrite(call, KEY);
         ConsumerGroup named = GroupArguments.find(call, found, GROUP);
         if (found == null || named == null) {
-            throw new CommandException("NOGROUP No such key '" + Errors.text(call.request(), KEY) + "' or consumer group '"
-                    + Errors.text(call.request(), GROUP) + "'");
+            throw GroupArguments.noKeyOrGroup(call.request(), KEY, GROUP, "");
         }
         stream = found;
         group = named;

@@ -77,10 +77,7 @@ public final class StreamInfoCommands {
     // -- CONSUMERS, GROUPS
 
     private static void consumers(SlotCall call) {
-        ConsumerGroup group = GroupArguments.find(call, toRead(call), GROUP);
-        if (group == null) {
-            throw GroupArguments.noGroup(call.request(), KEY, GROUP);
-        }
+        ConsumerGroup group = GroupArguments.require(call, toRead(call), KEY, GROUP);
         ReplyWriter reply = call.reply();
         List<ConsumerGroup.Listed> consumers = group.consumers();
         reply.array(consumers.size());

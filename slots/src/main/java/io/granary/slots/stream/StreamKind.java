@@ -49,9 +49,7 @@ public final class StreamKind implements ValueKind {
     public void digest(SlotStore store, long record, ValueDigest digest) {
         EntryCursor entry = new StreamValue(store, record, store.newTrees()).entries(StreamId.MIN, StreamId.MAX, false);
         while (entry.next()) {
-            String id = Long.toUnsignedString(entry.ms()) + '.' + Long.toUnsignedString(entry.sequence());
-            byte[] text = id.getBytes(StandardCharsets.US_ASCII);
-            digest.ordered(MemorySegment.ofArray(text), 0, text.length);
+            digest.ordered(Long.toUnsignedString(entry.ms()) + '.' + Long.toUnsignedString(entry.sequence()));
             entry.forEach(element -> digest.ordered(element.bytes(), element.offset(), element.length()));
         }
     }
