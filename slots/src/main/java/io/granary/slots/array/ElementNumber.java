@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 record ElementNumber(@Nullable ExtendedDouble finite, double other) {
 
     private static final int DIGITS = 17;
-    private static final BigInteger LEAST = BigInteger.valueOf(Long.MIN_VALUE);
-    private static final BigInteger GREATEST = BigInteger.valueOf(Long.MAX_VALUE);
+    private static final BigDecimal LEAST = BigDecimal.valueOf(Long.MIN_VALUE);
+    private static final BigDecimal GREATEST = BigDecimal.valueOf(Long.MAX_VALUE);
 
     /** The lowest bits of a double, which Redis uses for something else if it stores an element as a double. */
     private static final long TAG = 3;
@@ -63,10 +63,7 @@ record ElementNumber(@Nullable ExtendedDouble finite, double other) {
             return null;
         }
         BigDecimal exact = exact(finite);
-        if (exact.compareTo(new BigDecimal(LEAST)) < 0 || exact.compareTo(new BigDecimal(GREATEST)) > 0) {
-            return null;
-        }
-        return exact.longValue();
+        return exact.compareTo(LEAST) < 0 || exact.compareTo(GREATEST) > 0 ? null : exact.longValue();
     }
 
     ElementNumber plus(ElementNumber added) {

@@ -25,10 +25,6 @@ public final class PortableContainer implements AutoCloseable {
 
     public static final int RUN_BYTES = Container.RUN_BYTES;
 
-    private static final long ODD_BITS = 0x5555555555555555L;
-    private static final long ODD_PAIRS = 0x3333333333333333L;
-    private static final long ODD_HALVES = 0x0F0F0F0F0F0F0F0FL;
-
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment chunk = arena.allocate(Container.BYTES);
     private final MemorySegment packed = arena.allocate(Container.BYTES_MAX);
@@ -76,10 +72,7 @@ public final class PortableContainer implements AutoCloseable {
     /** Reverses the order of the bits in each byte of a chunk. */
     private static void reverse(MemorySegment bytes) {
         for (long at = 0; at < Container.BYTES; at += Long.BYTES) {
-            long word = getLong(bytes, at);
-            word = (word & ODD_BITS) << 1 | (word >>> 1 & ODD_BITS);
-            word = (word & ODD_PAIRS) << 2 | (word >>> 2 & ODD_PAIRS);
-            setLong(bytes, at, (word & ODD_HALVES) << 4 | (word >>> 4 & ODD_HALVES));
+            setLong(bytes, at, Long.reverseBytes(Long.reverse(getLong(bytes, at))));
         }
     }
 

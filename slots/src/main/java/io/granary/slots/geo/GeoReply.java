@@ -2,6 +2,7 @@ package io.granary.slots.geo;
 
 import io.granary.slots.command.ExtendedDouble;
 import io.granary.slots.command.SlotCall;
+import java.math.BigDecimal;
 
 /** Writes distances and positions in the format of Redis. */
 final class GeoReply {
@@ -14,11 +15,7 @@ final class GeoReply {
     /** Replies a distance with four decimals. */
     static void distance(SlotCall call, double distance) {
         long scaled = (long) Math.rint(distance * SCALE);
-        StringBuilder text = new StringBuilder(Long.toString(scaled));
-        while (text.length() <= DECIMALS) {
-            text.insert(0, '0');
-        }
-        call.reply().bulk(text.insert(text.length() - DECIMALS, '.').toString());
+        call.reply().bulk(BigDecimal.valueOf(scaled, DECIMALS).toPlainString());
     }
 
     /** Replies longitude and latitude. */

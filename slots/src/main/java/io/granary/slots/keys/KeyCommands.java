@@ -20,7 +20,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
-import java.lang.foreign.MemorySegment;
+import io.granary.slots.memory.Layouts;
 import java.util.List;
 
 /** The commands that work on keys of every type: existence, type, deletion and names. */
@@ -167,11 +167,8 @@ public final class KeyCommands {
     }
 
     private static boolean sameArguments(Request request, int i, int j) {
-        MemorySegment bytes = request.bytes();
-        int from = request.offset(i);
-        int otherFrom = request.offset(j);
-        return MemorySegment.mismatch(
-                bytes, from, from + (long) request.length(i), bytes, otherFrom, otherFrom + (long) request.length(j)) < 0;
+        return request.length(i) == request.length(j)
+                && Layouts.equal(request.bytes(), request.offset(i), request.bytes(), request.offset(j), request.length(i));
     }
 
     private static void copy(SlotCall call) {

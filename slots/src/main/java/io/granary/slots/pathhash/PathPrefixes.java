@@ -1,11 +1,10 @@
 package io.granary.slots.pathhash;
 
-import static io.granary.resp.Segments.getByte;
-
 import io.granary.resp.Request;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.NativeBytes;
+import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /** The command PHPREFIXES: it returns the paths that a path begins with, the longest one first. */
@@ -87,11 +86,8 @@ final class PathPrefixes {
 
     private static long common(Request request, int offset, long length, NativeBytes path) {
         long most = Math.min(length, path.length());
-        long common = 0;
-        while (common < most && getByte(request.bytes(), offset + common) == getByte(path.segment(), common)) {
-            common++;
-        }
-        return common;
+        long differing = MemorySegment.mismatch(request.bytes(), offset, offset + most, path.segment(), 0, most);
+        return differing < 0 ? most : differing;
     }
 
     private void write(PathHashValue value, long length) {
