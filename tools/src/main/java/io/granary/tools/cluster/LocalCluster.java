@@ -184,9 +184,9 @@ public final class LocalCluster {
         return failures;
     }
 
-    /** The addresses at which the nodes serve the Sentinel protocol, according to their configuration files. */
-    public List<Address> sentinels() {
-        return nodes.stream().flatMap(node -> node.sentinel().stream()).toList();
+    /** The addresses that a directive such as {@code metrics-port} gives the nodes in their configuration files. */
+    public List<Address> addresses(String portDirective) {
+        return nodes.stream().flatMap(node -> node.address(portDirective).stream()).toList();
     }
 
     /** The nodes that run and accept commands without a password. */

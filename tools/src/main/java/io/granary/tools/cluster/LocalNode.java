@@ -200,9 +200,9 @@ public final class LocalNode {
                 .map(entry -> entry.getKey() + " " + (entry.getValue().isEmpty() ? "\"\"" : entry.getValue())).sorted();
     }
 
-    /** Where the node serves the Sentinel protocol; empty if its configuration has no port for it. */
-    Optional<Address> sentinel() {
-        return ConfigExcerpt.of(configuration(), "sentinel-port"::equals).values().stream().map(Integer::valueOf)
+    /** The address of a further port; empty if the configuration does not set it. */
+    Optional<Address> address(String portDirective) {
+        return ConfigExcerpt.of(configuration(), portDirective::equals).values().stream().map(Integer::valueOf)
                 .filter(port -> port > 0).map(Address::local).findFirst();
     }
 

@@ -149,7 +149,7 @@ final class UpCommand implements Callable<Integer> {
         int count = cluster.nodes().size();
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
-        Map<Address, Address> newSentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
+        Map<Address, Address> sentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
         Map<Address, Address> reads = furtherPorts(cluster, "--replica-port", replicaPort);
         Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
@@ -172,7 +172,7 @@ final class UpCommand implements Callable<Integer> {
             directives.add("appendonly yes");
         }
         cluster.configure(access,
-                node -> Stream.of(directives, line("sentinel-port", newSentinels.get(node)), line("metrics-port", metrics.get(node)),
+                node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)),
                         line("standalone-replica-port", reads.get(node)),
                         isWitness(node, cluster) ? List.of("cluster-witness yes") : List.<String>of())
                 .flatMap(List::stream).toList());
@@ -195,7 +195,7 @@ final class UpCommand implements Callable<Integer> {
             throw open;
         }
         if (!cluster.isClustered()) {
-            showCache(cluster, started, deadline.elapsedSeconds(), metrics, screen);
+            showCache(cluster, started, deadline.elapsedSeconds(), screen);
             return ExitCode.OK;
         }
         stopRemovedNodes(cluster, deadline, screen);
@@ -213,7 +213,6 @@ final class UpCommand implements Callable<Integer> {
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
         double seconds = deadline.elapsedSeconds();
         List<Integer> standalonePorts = SharedPorts.of(cluster.addresses().getFirst(), access);
-        List<String> sentinels = cluster.sentinels().stream().map(Address::toString).toList();
         if (formed) {
             String news = started == 0 ? "all ran already" : started + " started";
             Optional<String> refusal = site.flatMap(SiteRole::refusal);
@@ -233,17 +232,11 @@ final class UpCommand implements Callable<Integer> {
                 screen.say("  or        redis-cli -p " + standalonePort + password
                         + "   for applications without cluster support: redis://127.0.0.1:" + standalonePort);
             }
-            if (!sentinels.isEmpty()) {
-                screen.say("  sentinels " + String.join(",", sentinels));
-            }
-            showNextSteps(metrics, screen);
+            showNextSteps(cluster, screen);
         } else {
             explain(Survey.spreadingFrom(cluster.addresses(), access), screen);
         }
-        Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds, metrics);
-        if (!sentinels.isEmpty()) {
-            facts.put("sentinels", sentinels);
-        }
+        Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds);
         if (source != null) {
             facts.put("copiedKeys", copied);
         }
@@ -281,19 +274,17 @@ final class UpCommand implements Callable<Integer> {
         }
     }
 
-    private void showCache(LocalCluster cache, int started, double seconds, Map<Address, Address> metrics, Screen screen) {
+    private void showCache(LocalCluster cache, int started, double seconds, Screen screen) {
         Address node = cache.addresses().getFirst();
         screen.say(String.format(Locale.ROOT, "%s: 1 node on %s, %s (%.1f s), data in %s", screen.good("The cache is ok"), node,
                 started == 0 ? "ran already" : "started", seconds, shown(data.path())));
         screen.say("  connect   redis-cli -p " + node.port() + (cache.openNodes().isEmpty() ? " --askpass" : "") + "   or redis://" + node);
-        showNextSteps(metrics, screen);
-        screen.print(facts(cache, List.of(), true, started, seconds, metrics));
+        showNextSteps(cache, screen);
+        screen.print(facts(cache, List.of(), true, started, seconds));
     }
 
-    private void showNextSteps(Map<Address, Address> metrics, Screen screen) {
-        if (!metrics.isEmpty()) {
-            screen.say("  metrics   " + String.join(",", texts(metrics)));
-        }
+    private void showNextSteps(LocalCluster cluster, Screen screen) {
+        services(cluster).forEach((name, addresses) -> screen.say("  %-9s %s".formatted(name, String.join(",", addresses))));
         screen.say("  look      " + Suggestion.of("status") + data.option() + (credentials.given() ? " --askpass" : ""));
         screen.say("  stop      " + Suggestion.of("down") + data.option());
     }
@@ -315,8 +306,13 @@ final class UpCommand implements Callable<Integer> {
         return further == null ? List.of() : List.of(directive + " " + further.port());
     }
 
-    private static List<String> texts(Map<Address, Address> further) {
-        return further.values().stream().map(Address::toString).toList();
+    /** The addresses of the Sentinel ports and of the metrics ports, if the nodes have them. */
+    private static Map<String, List<String>> services(LocalCluster cluster) {
+        Map<String, List<String>> services = new LinkedHashMap<>();
+        services.put("sentinels", cluster.addresses("sentinel-port").stream().map(Address::toString).toList());
+        services.put("metrics", cluster.addresses("metrics-port").stream().map(Address::toString).toList());
+        services.values().removeIf(List::isEmpty);
+        return services;
     }
 
     private boolean hasDirective(String name) {
@@ -403,9 +399,7 @@ final class UpCommand implements Callable<Integer> {
         }
     }
 
-    private Map<String, Object> facts(
-            LocalCluster cluster, List<Integer> standalonePorts, boolean formed, int started, double seconds,
-            Map<Address, Address> metrics) {
+    private Map<String, Object> facts(LocalCluster cluster, List<Integer> standalonePorts, boolean formed, int started, double seconds) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", formed);
         facts.put("nodes", cluster.addresses().stream().map(Address::toString).toList());
@@ -414,9 +408,7 @@ final class UpCommand implements Callable<Integer> {
         facts.put("started", started);
         facts.put("seconds", Math.round(seconds * 1000) / 1000.0);
         facts.put("data", data.path().toString());
-        if (!metrics.isEmpty()) {
-            facts.put("metrics", texts(metrics));
-        }
+        facts.putAll(services(cluster));
         return facts;
     }
 

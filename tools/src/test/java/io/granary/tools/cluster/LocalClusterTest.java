@@ -60,7 +60,8 @@ class LocalClusterTest {
         int first = cluster.firstPort();
         cluster.configure(Access.within(TIMEOUT_MS), node -> node.port() == first ? List.of("sentinel-port 26379") : List.of());
 
-        assertThat(LocalCluster.resumed(folder.resolve("data"), null, null).sentinels()).containsExactly(Address.local(26379));
+        assertThat(LocalCluster.resumed(folder.resolve("data"), null, null).addresses("sentinel-port"))
+                .containsExactly(Address.local(26379));
     }
 
     @Test

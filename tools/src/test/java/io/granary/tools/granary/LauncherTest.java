@@ -137,6 +137,7 @@ class LauncherTest {
             JsonNode again = json("up", "--directive", quorum);
             assertThat(again.path("ok").asBoolean()).isTrue();
             assertThat(again.path("sentinels")).isEqualTo(up.path("sentinels"));
+            assertThat(again.path("metrics")).isEqualTo(up.path("metrics"));
             assertThat(json("up", "--directive", "cluster-databases 4").path("problem").asText()).contains("without 'cluster-databases 4'");
         } finally {
             json("down");
