@@ -93,6 +93,15 @@ public final class ClusterView {
         this.witnesses = List.copyOf(witnesses);
     }
 
+    /** The view of a cluster that has never named voters. */
+    public ClusterView(
+            NodeView myself, List<NodeView> nodes, Owners owners, SlotSet mine, Map<Integer, NodeView> migrating,
+            Map<Integer, NodeView> importing, String downReason, long currentEpoch, int size, List<LinkView> links, MessageCounts counts,
+            HandOvers handOvers) {
+        this(myself, nodes, owners, mine, migrating, importing, downReason, currentEpoch, size, links, counts, handOvers, VoterList.FIRST,
+                List.of());
+    }
+
     public NodeView myself() {
         return myself;
     }

@@ -10,11 +10,26 @@ import io.granary.slots.command.SlotCall;
 import org.jspecify.annotations.Nullable;
 
 /** A request that writes a part of the reply of FT.AGGREGATE, or the whole reply. Between its steps, other clients are served. */
-record AggregateRequest(Index index, Aggregation aggregation, @Nullable Cursor cursor, long id, long rowsMax, Deadline deadline)
-        implements Progress {
+final class AggregateRequest implements Progress {
 
     /** The identifier of a cursor that has no rows left, and of one that is new. */
     private static final long NO_ID = 0;
+
+    private final Index index;
+    private final Aggregation aggregation;
+    private final @Nullable Cursor cursor;
+    private final long id;
+    private final long rowsMax;
+    private final Deadline deadline;
+
+    private AggregateRequest(Index index, Aggregation aggregation, @Nullable Cursor cursor, long id, long rowsMax, Deadline deadline) {
+        this.index = index;
+        this.aggregation = aggregation;
+        this.cursor = cursor;
+        this.id = id;
+        this.rowsMax = rowsMax;
+        this.deadline = deadline;
+    }
 
     /** Returns all rows. */
     static AggregateRequest whole(Index index, Aggregation aggregation, Deadline deadline) {
@@ -29,6 +44,10 @@ record AggregateRequest(Index index, Aggregation aggregation, @Nullable Cursor c
     /** Returns further rows of a cursor that was taken out of the index. */
     static AggregateRequest next(Index index, Cursor cursor, long id, long rowsMax) {
         return new AggregateRequest(index, cursor.aggregation(), cursor, id, rowsMax, Deadline.NONE);
+    }
+
+    Index index() {
+        return index;
     }
 
     void run(SlotCall call) {

@@ -9,16 +9,26 @@ import io.granary.slots.command.Arguments;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/**
- * The options {@code FILTER_BY_VALUE} and {@code FILTER_BY_TS}.
- *
- * @param timestamps sorted; empty for all timestamps
- */
-record SampleFilter(boolean byValue, double min, double max, long[] timestamps) {
+/** The options {@code FILTER_BY_VALUE} and {@code FILTER_BY_TS}. */
+final class SampleFilter {
 
     static final SampleFilter NONE = new SampleFilter(false, 0, 0, new long[0]);
 
     private static final int TIMESTAMPS_MAX = 128;
+
+    private final boolean byValue;
+    private final double min;
+    private final double max;
+
+    /** Sorted; empty for all timestamps. */
+    private final long[] timestamps;
+
+    private SampleFilter(boolean byValue, double min, double max, long[] timestamps) {
+        this.byValue = byValue;
+        this.min = min;
+        this.max = max;
+        this.timestamps = timestamps;
+    }
 
     static SampleFilter parse(Request request, int from) {
         int at = find(request, "FILTER_BY_VALUE", from);

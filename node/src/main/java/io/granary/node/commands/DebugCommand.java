@@ -157,7 +157,8 @@ public final class DebugCommand {
                     "SET-ACTIVE-EXPIRE", "SET-DISABLE-DENY-SCRIPTS", "SLEEP" -> arguments == 1;
             case "POPULATE" -> arguments >= 1 && arguments <= 3;
             case "REPLICATE" -> arguments >= 1;
-            default -> true;
+            case "DIGEST-VALUE", "HELP", "JMAP", "RELOAD" -> true;
+            default -> false;
         };
     }
 

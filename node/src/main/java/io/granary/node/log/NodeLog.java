@@ -58,7 +58,7 @@ public final class NodeLog {
 
     /** A log that writes nothing. */
     public static NodeLog silent() {
-        return withoutOutput(new FaultSink(null));
+        return withoutOutput(LogSink.SILENT);
     }
 
     /** A log for a node that runs in a user's own program. It prints only internal faults, on the standard error. */

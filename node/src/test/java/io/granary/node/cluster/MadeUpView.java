@@ -5,7 +5,6 @@ import io.granary.gossip.HandOvers;
 import io.granary.gossip.LinkView;
 import io.granary.gossip.MessageCounts;
 import io.granary.gossip.NodeView;
-import io.granary.gossip.VoterList;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -57,6 +56,6 @@ public final class MadeUpView {
         }
         return new ClusterView(
                 myself, nodes, new ClusterView.Owners(places, row.toArray(NodeView[]::new)), SlotSet.of(mine), migrating, importing,
-                ok ? "" : "made up", currentEpoch, size, links, counts, handOvers, VoterList.FIRST, List.of());
+                ok ? "" : "made up", currentEpoch, size, links, counts, handOvers);
     }
 }

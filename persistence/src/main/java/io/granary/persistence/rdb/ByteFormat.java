@@ -12,15 +12,14 @@ import java.lang.foreign.MemorySegment;
 /** The format of a module's type whose values are sequences of bytes in memory. The parts of a large value are pieces of these bytes. */
 abstract class ByteFormat extends ValueFormat {
 
-    /** The newest encoding. */
-    final int encoding;
+    final int newestEncoding;
 
     /** The name of the type in messages. */
     final String name;
 
-    ByteFormat(ValueType type, String module, int encoding, String name) {
+    ByteFormat(ValueType type, String module, int newestEncoding, String name) {
         super(type, module);
-        this.encoding = encoding;
+        this.newestEncoding = newestEncoding;
         this.name = name;
     }
 
@@ -44,12 +43,12 @@ abstract class ByteFormat extends ValueFormat {
     }
 
     /** Reads and checks the fields of a value. */
-    abstract void readFields(int fieldsEncoding, RdbInput in, NativeBytes into) throws IOException;
+    abstract void readFields(int encoding, RdbInput in, NativeBytes into) throws IOException;
 
     @Override
     final Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
-        if (ModuleData.encoding(rdbType) > encoding) {
-            throw ModuleData.newer(name, ModuleData.encoding(rdbType), encoding, in);
+        if (ModuleData.encoding(rdbType) > newestEncoding) {
+            throw ModuleData.newer(name, ModuleData.encoding(rdbType), newestEncoding, in);
         }
         readFields(ModuleData.encoding(rdbType), in, into);
         if (in.length() != ModuleData.END) {

@@ -15,8 +15,8 @@ import java.lang.foreign.MemorySegment;
  */
 abstract class SketchFormat extends ByteFormat {
 
-    SketchFormat(ValueType type, int encoding, String name) {
-        super(type, type.text(), encoding, name);
+    SketchFormat(ValueType type, int newestEncoding, String name) {
+        super(type, type.text(), newestEncoding, name);
     }
 
     // -- writing
@@ -43,7 +43,7 @@ abstract class SketchFormat extends ByteFormat {
 
     /** Writes the name of the type with the newest encoding. A type whose encoding depends on the value does so later. */
     void writeId(RdbOutput out) throws IOException {
-        out.length(ModuleData.id(module(), encoding));
+        out.length(ModuleData.id(module(), newestEncoding));
     }
 
     @Override

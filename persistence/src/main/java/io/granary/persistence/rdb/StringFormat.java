@@ -3,6 +3,7 @@ package io.granary.persistence.rdb;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -11,6 +12,11 @@ final class StringFormat extends ValueFormat {
 
     StringFormat() {
         super(ValueType.STRING, RdbFormat.TYPE_STRING);
+    }
+
+    @Override
+    int rdbType(ValueHead value, int version) {
+        throw new IllegalStateException("a string has no parts");
     }
 
     @Override

@@ -126,9 +126,6 @@ abstract class ValueFormat {
      * @param version as in the other method
      */
     int rdbType(ValueHead value, int version) {
-        if (type == ValueType.STRING) {
-            throw new IllegalStateException("a " + type.text() + " has no parts");
-        }
         return usualRdbType;
     }
 

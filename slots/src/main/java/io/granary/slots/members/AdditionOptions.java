@@ -39,7 +39,9 @@ public record AdditionOptions(@Nullable String condition, long expiryMs, boolean
                     throw Errors.err("Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
                 }
                 keepsExpiries = call.is(arg, "KEEPTTL");
-                expiryMs = keepsExpiries ? ExpiringMembers.NO_EXPIRY : ElementExpiry.ofOption(call, arg++);
+                if (!keepsExpiries) {
+                    expiryMs = ElementExpiry.ofOption(call, arg++);
+                }
             } else if (call.is(arg, "MNX") || call.is(arg, "MXX")) {
                 if (condition != null) {
                     throw Errors.err("Only one of MXX or MNX arguments can be specified");

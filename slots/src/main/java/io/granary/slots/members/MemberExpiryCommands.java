@@ -63,6 +63,7 @@ public final class MemberExpiryCommands {
 
     private Command<SlotCall> setting(String name, String time, String summary, Body<SlotCall> body) {
         Command<SlotCall> row = writing(name, "key " + time + " [NX | XX | GT | LT]", summary, body);
+        // Redis does not give this flag to the commands for hashes
         return family.isHash() ? row : row.flags(DENYOOM);
     }
 

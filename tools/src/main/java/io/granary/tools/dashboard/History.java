@@ -1,8 +1,6 @@
 package io.granary.tools.dashboard;
 
 import com.google.common.collect.EvictingQueue;
-import com.google.common.primitives.Doubles;
-import com.google.common.primitives.Floats;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +24,12 @@ final class History {
     private final Queue<Point> older = EvictingQueue.create(TENS);
 
     synchronized void add(long atMs, Activity activity) {
-        recent.add(new Point(atMs, Floats.toArray(Doubles.asList(activity.values()))));
+        double[] values = activity.values();
+        float[] rounded = new float[values.length];
+        for (int i = 0; i < values.length; i++) {
+            rounded[i] = (float) values[i];
+        }
+        recent.add(new Point(atMs, rounded));
         if (recent.size() >= SECONDS + SAMPLES_PER_MEAN) {
             List<Point> oldest = new ArrayList<>();
             for (int i = 0; i < SAMPLES_PER_MEAN; i++) {
