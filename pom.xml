@@ -108,6 +108,8 @@
     <granary.test.tools-forks>2</granary.test.tools-forks>
     <!-- Skips the runs of Surefire that have no test in the tier verify. Each would search for seconds. -->
     <granary.test.verify-only>true</granary.test.verify-only>
+    <!-- These packages of tools have no test in the tier verify, which therefore compiles only those of their classes that others use. -->
+    <granary.test.slow-packages>following|kubernetes|monitoring|operator|sites|surplus|trial</granary.test.slow-packages>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.options>-XX:TieredStopAtLevel=1</granary.test.options>
     <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. The second compiler
@@ -637,6 +639,7 @@
         <granary.test.node-forks>4</granary.test.node-forks>
         <granary.test.tools-forks>3</granary.test.tools-forks>
         <granary.test.verify-only>false</granary.test.verify-only>
+        <granary.test.slow-packages>none</granary.test.slow-packages>
         <granary.tier>system</granary.tier>
         <granary.tags>(system | either) &amp; !soak</granary.tags>
       </properties>
@@ -652,6 +655,7 @@
            in src/main. A warning fails the build, and so do lines over 140 columns and mixed operators without parentheses. -->
       <id>checks</id>
       <properties>
+        <granary.test.slow-packages>none</granary.test.slow-packages>
         <errorprone>-Xplugin:ErrorProne
           -XepExcludedPaths:.*.java.(?:${released.classes}).java
           -XepOpt:NullAway:AnnotatedPackages=io.granary
@@ -957,6 +961,7 @@
         <granary.test.node-forks>1</granary.test.node-forks>
         <granary.test.tools-forks>1</granary.test.tools-forks>
         <granary.test.verify-only>false</granary.test.verify-only>
+        <granary.test.slow-packages>none</granary.test.slow-packages>
         <granary.test.options>-XX:+TieredCompilation</granary.test.options>
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What CLUSTER MIGRATESLOTS does not do it refuses in Valkey's words. */
+@Tag("system")
 class MigrateSlotsSyntaxTest extends MovingSlots {
 
     @Test
