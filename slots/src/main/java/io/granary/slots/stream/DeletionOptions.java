@@ -26,6 +26,7 @@ record DeletionOptions(References references, int firstId, int ids) {
         ACKED
     }
 
+    private static final References[] REFERENCES = References.values();
     private static final CommandException NOT_POSITIVE = Errors.err("Number of IDs must be a positive integer");
 
     static DeletionOptions parse(SlotCall call, int firstArg) {
@@ -58,6 +59,6 @@ record DeletionOptions(References references, int firstId, int ids) {
 
     /** The option in an argument, or null if the argument is none of them. */
     static @Nullable References references(SlotCall call, int arg) {
-        return Arguments.named(call.request(), arg, References.values());
+        return Arguments.named(call.request(), arg, REFERENCES);
     }
 }
