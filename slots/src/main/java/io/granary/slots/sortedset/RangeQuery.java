@@ -15,6 +15,9 @@ final class RangeQuery {
         RANK, SCORE, MEMBER
     }
 
+    /** The argument with the source of ZRANGESTORE, which has no options for its reply. */
+    private static final int STORED_SOURCE = 2;
+
     private final SlotCall call;
 
     /** The argument with the key of the source. The bounds and the options follow it. */
@@ -45,7 +48,7 @@ final class RangeQuery {
 
     /** Parses ZRANGESTORE. It is like ZRANGE, but the destination comes first. */
     static RangeQuery zrangestore(SlotCall call) {
-        return new RangeQuery(call, 2, null, false);
+        return new RangeQuery(call, STORED_SOURCE, null, false);
     }
 
     /** Parses a command whose name determines the meaning of the bounds. */
@@ -54,7 +57,7 @@ final class RangeQuery {
     }
 
     private void readOptions(boolean choosesOrder) {
-        boolean mayHaveScores = source == 1;
+        boolean mayHaveScores = source != STORED_SOURCE;
         boolean chosen = !choosesOrder;
         for (int i = source + 3; i < call.argc(); i++) {
             if (mayHaveScores && call.is(i, "WITHSCORES")) {
