@@ -109,17 +109,18 @@ final class ScratchKeyspace implements AutoCloseable {
         return lastReply;
     }
 
-    /** Stores a key as RESTORE does. */
+    /** Stores a key as RESTORE does. The key may exist already, because a pattern of SORT may name a key of the command itself. */
     void put(int database, byte[] key, NativeBytes payload, long expiryMs) {
         boolean expires = expiryMs >= 0;
         try (NativeBytes words = new NativeBytes()) {
-            int[] lengths = new int[expires ? 5 : 4];
+            int[] lengths = new int[expires ? 6 : 5];
             lengths[0] = append(words, "RESTORE");
             lengths[1] = append(words, MemorySegment.ofArray(key), key.length);
             lengths[2] = append(words, Long.toString(expires ? Math.max(1, expiryMs) : 0));
             lengths[3] = append(words, payload.segment(), payload.length());
+            lengths[4] = append(words, "REPLACE");
             if (expires) {
-                lengths[4] = append(words, "ABSTTL");
+                lengths[5] = append(words, "ABSTTL");
             }
             request.begin(words.segment());
             int at = 0;
