@@ -1,7 +1,9 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -35,5 +37,26 @@ final class ExpiryOrder {
             before = expiryMs - 1;
         }
         return true;
+    }
+
+    /** Replaces each expiry after {@link ElementExpiry#MS_MAX} by this limit. The listpack must be valid. Its order stays valid. */
+    static void clamp(NativeBytes listpack, int step) {
+        if (exceedsLimit(listpack.segment(), step)) {
+            EntryOrder.rewrite(listpack, (bytes, into) -> {
+                for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
+                    into.copy(bytes, at, step - 1);
+                    into.add(Math.min(expiryMs(bytes, at, step), ElementExpiry.MS_MAX));
+                }
+            });
+        }
+    }
+
+    private static boolean exceedsLimit(MemorySegment bytes, int step) {
+        for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
+            if (expiryMs(bytes, at, step) > ElementExpiry.MS_MAX) {
+                return true;
+            }
+        }
+        return false;
     }
 }

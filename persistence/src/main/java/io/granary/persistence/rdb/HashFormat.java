@@ -216,6 +216,9 @@ final class HashFormat extends ValueFormat {
                 || !UniqueElements.areUnique(fields.segment(), step)) {
             throw in.damage("a hash is damaged: it is empty, has a field twice, or lacks a value");
         }
+        if (expiring) {
+            ExpiryOrder.clamp(fields, EXPIRING_STEP);
+        }
         return expiring ? Encoding.LISTPACK_EXPIRING : Encoding.LISTPACK;
     }
 

@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.IntegerSet;
@@ -117,7 +118,7 @@ final class SetFormat extends ValueFormat {
             if (expiryMs < 0) {
                 throw in.damage("the expiry of a member is no time");
             }
-            into.add(expiryMs);
+            into.add(Math.min(expiryMs, ElementExpiry.MS_MAX));
         });
     }
 
@@ -145,6 +146,7 @@ final class SetFormat extends ValueFormat {
                 || !UniqueElements.areUnique(bytes, EXPIRING_STEP)) {
             throw in.damage("a set is damaged: it is empty, has a member twice, or lacks an expiry");
         }
+        ExpiryOrder.clamp(members, EXPIRING_STEP);
         return Encoding.LISTPACK_EXPIRING;
     }
 

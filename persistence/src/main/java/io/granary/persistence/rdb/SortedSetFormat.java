@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
@@ -186,7 +187,7 @@ final class SortedSetFormat extends ValueFormat {
                 if (!IntegerText.is(text, end + 1L, digits) || IntegerText.parse(text, end + 1L, digits) < 0) {
                     throw in.damage("the expiry of a member is no time");
                 }
-                expiryMs = IntegerText.parse(text, end + 1L, digits);
+                expiryMs = Math.min(IntegerText.parse(text, end + 1L, digits), ElementExpiry.MS_MAX);
             }
             score.add(number(in, DoubleParser.parse(text, 0, end)), expiryMs, into);
         }

@@ -3,12 +3,14 @@ package io.granary.persistence.rdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
+import io.granary.slots.packed.PackedScore;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -81,6 +83,25 @@ class NewerValuesTest {
         assertThatThrownBy(() -> hashes(hash)).hasMessageContaining("hash whose fields expire");
         assertThatThrownBy(() -> values(header + hash.replace("ff".repeat(8), "fe" + "ff".repeat(7)) + END))
                 .hasMessageContaining("no time");
+    }
+
+    /** The element {@code a} expires at 2^48 + 1, of which a large hash or set would keep only the 1. {@code b} does not expire. */
+    @Test
+    void anExpiryOfAnElementIsClampedToTheLimit() throws RdbException {
+        String latest = Long.toString(ElementExpiry.MS_MAX);
+        String late = "0100000000000100";
+        String hash = "19" + late + "1d" + "1d000000" + "0600" + "816102" + "0701" + "f4" + late + "09" + "816202" + "0801" + "0001" + "ff";
+        String packedSet = "22" + late + "19" + "19000000" + "0400" + "816102" + "f4" + late + "09" + "816202" + "0001" + "ff";
+        String set = "23" + late + "02" + "01" + "0161" + "00" + "0162";
+        String sortedSet = "03" + "01" + "0161" + "11" + HexFormat.of().formatHex(Bytes.latin("7 281474976710657"));
+        try (RdbValue fields = payload(hash); RdbValue packed = payload(packedSet); RdbValue members = payload(set);
+                RdbValue scored = payload(sortedSet)) {
+            MemorySegment scores = scored.bytes().segment();
+            assertThat(elements(fields.bytes())).containsExactly("a", "7", latest, "b", "8", "0");
+            assertThat(elements(packed.bytes())).containsExactly("a", latest, "b", "0");
+            assertThat(elements(members.bytes())).containsExactly("a", latest, "b", "0");
+            assertThat(PackedScore.expiryMs(scores, Listpack.next(scores, Listpack.first(0)))).isEqualTo(ElementExpiry.MS_MAX);
+        }
     }
 
     /** An empty stream without groups. */
