@@ -114,11 +114,7 @@ public final class AggregateCommands {
 
     private static AggregateRequest next(SlotCall call) {
         long id = Arguments.integer(call.request(), 3, CURSOR_NOT_FOUND);
-        Words options = Words.of(call.request(), 4);
-        int rows = options.take("COUNT") ? options.number("COUNT", 1, Integer.MAX_VALUE) : 0;
-        if (options.hasNext()) {
-            throw new CommandException("Unknown argument `" + options.peek() + "`");
-        }
+        int rows = rowsToRead(Words.of(call.request(), 4));
         for (Index index : indexes(call)) {
             Cursor cursor = index.cursors().take(id, call.nowMs());
             if (cursor != null) {
@@ -134,6 +130,15 @@ public final class AggregateCommands {
             }
         }
         throw CURSOR_NOT_FOUND;
+    }
+
+    /** Parses the options of FT.CURSOR READ. Returns the COUNT, or 0 if there is none. */
+    static int rowsToRead(Words options) {
+        int rows = options.take("COUNT") ? options.number("COUNT", 1, Integer.MAX_VALUE) : 0;
+        if (options.hasNext()) {
+            throw new CommandException("Unknown argument `" + options.peek() + "`");
+        }
+        return rows;
     }
 
     private static void delete(SlotCall call) {

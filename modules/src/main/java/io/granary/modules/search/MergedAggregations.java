@@ -112,7 +112,7 @@ public final class MergedAggregations implements AutoCloseable {
     public void read(Request request, Collection<String> indexes, ReplyWriter reply, RandomGenerator random, long nowMs) {
         long id = Arguments.integer(request, 3, AggregateCommands.CURSOR_NOT_FOUND);
         Words options = Words.of(request, 4);
-        int rows = options.take("COUNT") ? options.number("COUNT", 1, Integer.MAX_VALUE) : 0;
+        int rows = AggregateCommands.rowsToRead(options);
         Open open = take(id, indexes, nowMs);
         if (open == null) {
             throw AggregateCommands.CURSOR_NOT_FOUND;

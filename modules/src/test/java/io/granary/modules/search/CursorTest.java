@@ -1,11 +1,16 @@
 package io.granary.modules.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.modules.WithModules;
 import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.rows.Cursors;
 import io.granary.resp.Frame;
+import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Requests;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.transcript.InProcess;
 import java.util.HashSet;
 import java.util.List;
@@ -62,6 +67,18 @@ class CursorTest {
         assertThat(id(last)).isEqualTo("0");
         assertThat(server.ask("FT.CURSOR READ planets " + id(first)).text()).isEqualTo("Cursor not found");
         assertThat(server.keyspace().heapShare().taken()).isZero();
+    }
+
+    @Test
+    void anUnknownArgumentIsRefusedForEachKindOfIndex() {
+        String refusal = "Unknown argument `NONSENSE`";
+        assertThat(server.ask("FT.CURSOR READ planets 1 COUNT 2 NONSENSE").text()).isEqualTo(refusal);
+
+        Request request = Requests.of("FT.CURSOR", "READ", "planets", "1", "COUNT", "2", "NONSENSE");
+        try (MergedAggregations clusterWide = new MergedAggregations(() -> 0, () -> SearchSettings.DEFAULT)) {
+            assertThatThrownBy(() -> clusterWide.read(request, List.of("planets"), server.call().reply(), server.call().random(), 0))
+                    .isInstanceOfSatisfying(CommandException.class, error -> assertThat(error.text()).isEqualTo(refusal));
+        }
     }
 
     @Test
