@@ -40,6 +40,7 @@ public final class HashNumberCommands {
     private static void hincrby(SlotCall call) {
         long increment = call.integerArg(3);
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
+        boolean created = hash.size() == 0;
         long value = 0;
         long expiryMs = HashValue.NO_EXPIRY;
         if (LiveFields.findToSet(call, hash, 2)) {
@@ -55,19 +56,24 @@ public final class HashNumberCommands {
             throw Errors.OVERFLOW;
         }
         MemorySegment text = call.scratch(IntegerText.BYTES_MAX);
-        put(call, hash, text, IntegerText.write(sum, text), expiryMs);
+        put(call, hash, created, text, IntegerText.write(sum, text), expiryMs);
         call.field(2);
         call.changed(1, "hincrby");
         call.reply().integer(sum);
     }
 
-    private static void put(SlotCall call, HashValue hash, MemorySegment text, int length, long expiryMs) {
+    /** @param created whether the command has created the key. Then no client has seen it, and its removal has no event */
+    private static void put(SlotCall call, HashValue hash, boolean created, MemorySegment text, int length, long expiryMs) {
         Request request = call.request();
         hash.expect(1, Math.max(length, request.length(2)), call.settings().limits());
         try {
             hash.put(request.bytes(), request.offset(2), request.length(2), text, 0, length, expiryMs, call.settings().limits());
         } catch (MemoryExhaustedException full) {
-            MemberFamily.removeIfEmpty(call, 1, hash);
+            if (created) {
+                call.store().remove(hash.record(), call.hash(1));
+            } else {
+                MemberFamily.removeIfEmpty(call, 1, hash);
+            }
             throw full;
         }
     }
@@ -81,6 +87,7 @@ public final class HashNumberCommands {
             throw Errors.err("value is NaN or Infinity");
         }
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
+        boolean created = hash.size() == 0;
         ExtendedDouble value = ExtendedDouble.ZERO;
         long expiryMs = HashValue.NO_EXPIRY;
         if (LiveFields.findToSet(call, hash, 2)) {
@@ -93,7 +100,7 @@ public final class HashNumberCommands {
         }
         byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
         MemorySegment bytes = call.scratchCopy(text);
-        put(call, hash, bytes, text.length, expiryMs);
+        put(call, hash, created, bytes, text.length, expiryMs);
         call.field(2);
         call.changed(1, "hincrbyfloat");
         if (call.recording()) {
