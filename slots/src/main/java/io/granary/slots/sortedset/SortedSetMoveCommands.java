@@ -20,7 +20,6 @@ import io.granary.slots.packed.PackedElement;
 import io.granary.slots.sortedset.MemberRange.Ranks;
 import io.granary.slots.sortedset.SortedSetPopCommands.ScoreEnd;
 import java.util.List;
-import java.util.function.Function;
 
 /** ZMOVE, BZMOVE and ZMOVEMEMBER of Redis 8.12: they move members with their scores from one sorted set to another. */
 public final class SortedSetMoveCommands {
@@ -73,10 +72,13 @@ public final class SortedSetMoveCommands {
             }
             MemberRange range = MemberRange.ByScore.of(call.request(), MODE + 1, MODE + 2);
             long count = count(call, MODE + 3);
-            move(call, source -> {
-                Ranks ranks = range.in(source);
-                return new Selection(ranks.from(), count == 0 ? ranks.count() : Math.min(count, ranks.count()), false);
-            });
+            SortedSetValue source = SortedSetValue.toWrite(call, SOURCE);
+            if (source == null) {
+                call.reply().nullArray();
+                return;
+            }
+            Ranks ranks = range.in(source);
+            move(call, source, new Selection(ranks.from(), count == 0 ? ranks.count() : Math.min(count, ranks.count()), false));
             return;
         }
         ScoreEnd end = ScoreEnd.of(call, MODE);
@@ -99,23 +101,15 @@ public final class SortedSetMoveCommands {
         if (source == null) {
             return false;
         }
-        move(call, set -> {
-            long moved = Math.min(Math.max(1, count), set.size());
-            return end == ScoreEnd.MIN ? new Selection(0, moved, false) : new Selection(set.size() - 1, moved, true);
-        });
+        long moved = Math.min(Math.max(1, count), source.size());
+        move(call, source, end == ScoreEnd.MIN ? new Selection(0, moved, false) : new Selection(source.size() - 1, moved, true));
         return true;
     }
 
     /** Neighbouring members of a set, from a rank on. */
     private record Selection(long first, long count, boolean descending) {}
 
-    private static void move(SlotCall call, Function<SortedSetValue, Selection> selector) {
-        SortedSetValue source = SortedSetValue.toWrite(call, SOURCE);
-        if (source == null) {
-            call.reply().nullArray();
-            return;
-        }
-        Selection selection = selector.apply(source);
+    private static void move(SlotCall call, SortedSetValue source, Selection selection) {
         try (MemberList selected = new MemberList(); MemberMove move = new MemberMove(call, source)) {
             SortedSetCursor cursor = source.cursor(selection.first, selection.count, selection.descending);
             while (cursor.next()) {

@@ -9,6 +9,8 @@ import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What looking a key up and changing it do beside the reply. */
 class SlotCallTest {
@@ -133,6 +135,16 @@ class SlotCallTest {
         server.call().noTouch(true);
         ask("GET a");
         assertThat(ask("OBJECT FREQ a")).isEqualTo("16");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ZMOVE from to MIN", "ZMOVE from to MAX", "ZMOVE from to BYSCORE 1 1", "BZMOVE from to MIN 0"})
+    void aMoveOfMembersIsOneAccessToItsSource(String move) {
+        server.settings(LFU);
+        ask("ZADD from 1 a 2 b");
+        assertThat(ask("OBJECT FREQ from")).isEqualTo("5");
+        ask(move);
+        assertThat(ask("OBJECT FREQ from")).isEqualTo("6");
     }
 
     @Test
