@@ -49,7 +49,12 @@ final class Lane implements AutoCloseable {
         this.slotBySlot = new SlotMove(
                 links, survey, new SlotMove.Style(style.timeoutMs(), style.pipeline(), style.replace()));
         this.toSource = Connection.open(source.address(), access);
-        this.toTarget = Connection.open(target.address(), access);
+        try {
+            this.toTarget = Connection.open(target.address(), access);
+        } catch (IOException failure) {
+            toSource.close();
+            throw failure;
+        }
     }
 
     /** Moves slots of the source. Some of them may already be MIGRATING or IMPORTING. */
