@@ -26,6 +26,9 @@ public final class KeyspaceNotifications implements KeyEventListener {
     private static final int KEYSPACE = EventClasses.bit('K');
     private static final int KEYEVENT = EventClasses.bit('E');
 
+    /** An event holds up to three copies of its key on the heap. */
+    private static final long KEY_BYTES_MAX = Math.min(Request.COPY_BYTES_MAX, Runtime.getRuntime().maxMemory() / 16);
+
     private final TextSetting setting;
     private final KeyEvents events;
     private final ServedChannels channels;
@@ -93,9 +96,8 @@ public final class KeyspaceNotifications implements KeyEventListener {
         }
     }
 
-    /** @param length of the key. A longer one could fill the heap */
-    private boolean publishes(int wanted, SlotStore store, String event, int length) {
-        return length <= Request.COPY_BYTES_MAX && (wanted & EventClass.bit(event)) != 0 && !comesFromPrimary(store);
+    private boolean publishes(int wanted, SlotStore store, String event, int keyBytes) {
+        return keyBytes <= KEY_BYTES_MAX && (wanted & EventClass.bit(event)) != 0 && !comesFromPrimary(store);
     }
 
     /** Whether the bus brings the events of these keys to this node. It carries none of a standalone server. */

@@ -228,6 +228,7 @@ final class SmallHeapTest {
         "JSON.SET long $ {}; JSON.MERGE long $ {\"KEY\":1}",
         "JSON.GET long INDENT WORD NEWLINE WORD SPACE WORD",
         "CLIENT TRACKING ON BCAST; SET KEY v; DEL KEY",
+        "CONFIG SET notify-keyspace-events KEAT; HSET WORD f v; DEL WORD; CONFIG SET notify-keyspace-events g",
         "HSET long KEY 1; FT.SUGGET long 1",
         "FT.SUGADD long s 1 PAYLOAD WORD; FT.SUGGET long WORD",
         "DEBUG SET-ACTIVE-EXPIRE 0; SET KEY v PX 1; DEBUG SLEEP 0.01; KEYS *; DEBUG SET-ACTIVE-EXPIRE 1"})
