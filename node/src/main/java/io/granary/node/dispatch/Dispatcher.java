@@ -79,7 +79,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** Runs units with scripts; null for a dispatcher that only runs what another one has admitted. */
     private final @Nullable SuspendableScripts scripts;
     /** Created for the first script. */
-    private @Nullable CommandsOfScripts ofScripts;
+    private @Nullable ScriptExecution ofScripts;
     /** Whether the lease held when the batch began. */
     private boolean leased;
     /** When the batch began. */
@@ -206,7 +206,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             Execution inner = new Execution(
                     services, own, answers, new NodeCall(own.writer(), call), router, admission, refused, statistics,
                     execution.waits());
-            ofScripts = new CommandsOfScripts(services, admission, inner, own, statistics);
+            ofScripts = new ScriptExecution(services, admission, inner, own, statistics);
         }
         return ofScripts;
     }
