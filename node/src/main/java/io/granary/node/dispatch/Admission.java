@@ -50,10 +50,11 @@ final class Admission {
     /** The flags of a command that writes to the whole keyspace. Such a command has both. */
     static final long WHOLE_WRITE = CommandFlag.WRITE.bit() | CommandFlag.WHOLE_KEYSPACE.bit();
 
-    /** Commands that a pause of writes holds back have one of these. */
+    /** Commands that may change data have one of these. They are replicated, and a pause of writes holds them back. */
     static final long WRITES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
-    private static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
+    /** Commands that read or write data have one of these. */
+    static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
 
     /** The pause between two eviction steps of a write that waits for memory. */
     private static final long EVICTION_PAUSE_NANOS = 5_000_000;

@@ -54,7 +54,6 @@ final class Execution {
 
     /** The slot of a command to which no hold of slots applies. */
     private static final int NO_HOLD = -2;
-    private static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
 
     private final DispatchServices services;
     private final Keyspace keyspace;
@@ -600,7 +599,7 @@ final class Execution {
      */
     private void refreshClockAndSettings(Caller caller, Command<NodeCall> command) {
         time.refresh();
-        if ((command.flagBits() & FOR_DATA) == 0) {
+        if ((command.flagBits() & Admission.FOR_DATA) == 0) {
             call.begin(caller, settings(caller));
         }
     }

@@ -3,7 +3,6 @@ package io.granary.node.dispatch;
 import io.granary.node.client.Caller;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -22,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * <p>To add a consequence, note the key in {@link #changed} or {@link #absent}, and run it in {@link #run}.
  */
 final class FollowUps {
-
-    /** The flags of commands that may change data and are therefore replicated. */
-    static final long REPEATED = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
     private final SlotCall call;
     private final BooleanSupplier inside;
@@ -83,7 +79,7 @@ final class FollowUps {
         }
         sourced = null;
         limited = null;
-        if (completed && call.recording() && (command.flagBits() & REPEATED) != 0) {
+        if (completed && call.recording() && (command.flagBits() & Admission.WRITES) != 0) {
             // What follows comes after the command in the log. For example, a key that its source cannot get is deleted again.
             call.recordChanges();
             call.repeatNothing();

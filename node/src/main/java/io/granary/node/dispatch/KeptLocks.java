@@ -25,8 +25,6 @@ final class KeptLocks implements AutoCloseable {
     /** The most commands for which other event loops may have to wait. */
     private static final int COMMANDS_MAX = 32;
 
-    private static final long DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
-
     private final UnitLog log;
     private final Faults faults;
     private final ReplyBatch answers;
@@ -115,7 +113,7 @@ final class KeptLocks implements AutoCloseable {
 
     /** Whether the time of a command hardly depends on the data. */
     private static boolean isShort(Command<?> command) {
-        return (command.flagBits() & DATA) != 0 && !command.is(CommandFlag.BLOCKING)
+        return (command.flagBits() & Admission.FOR_DATA) != 0 && !command.is(CommandFlag.BLOCKING)
                 && (command.is(CommandFlag.FAST) || (command.group() == Group.STRING && command.firstKey() == command.lastKey()));
     }
 

@@ -144,7 +144,7 @@ final class LockedExecution {
      * work before memory ran out.
      */
     private void record(Command<NodeCall> command, int slot, boolean completed) {
-        if ((command.flagBits() & FollowUps.REPEATED) == 0) {
+        if ((command.flagBits() & Admission.WRITES) == 0) {
             return;
         }
         if (completed) {

@@ -154,7 +154,7 @@ final class MisplacedWrites {
     private void warn(String action, Request request, int key) {
         if (warnings < WARNINGS_MAX) {
             warnings++;
-            String name = new String(request.toBytes(key, SHOWN_BYTES), StandardCharsets.ISO_8859_1).replaceAll("[^ -~]", "?");
+            String name = request.toText(key, SHOWN_BYTES).replaceAll("[^ -~]", "?");
             follower.warn(action + " '" + name + "': an earlier release has stored it in the wrong slot, where no client could read it");
         }
     }

@@ -308,7 +308,7 @@ public class NodeCall extends SlotCall {
 
     @Override
     public boolean mayReadAllKeys() {
-        return permissions.allowWithAllKeys(caller, request());
+        return mayReadAllKeysIn(caller.database());
     }
 
     /** As {@link #mayReadAllKeys}, in a database that need not be the selected one. */

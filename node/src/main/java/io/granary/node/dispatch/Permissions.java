@@ -95,14 +95,7 @@ final class Permissions {
                 || check.denial(rules, table.find(request), request, numbers.forClients(database), databases(caller)) == null;
     }
 
-    /** Whether the user may run the command and read every key besides. */
-    boolean allowWithAllKeys(Caller caller, Request request) {
-        return caller.trusted()
-                || check.allowsWithAllKeys(
-                        caller.user().rules(), table.find(request), request, database(caller), databases(caller));
-    }
-
-    /** As {@link #allowWithAllKeys}, in any database. */
+    /** Whether the user may run the command in a database, and read every key there besides. */
     boolean allowWithAllKeysIn(int database, Caller caller, Request request) {
         return caller.trusted()
                 || check.allowsWithAllKeys(

@@ -50,7 +50,7 @@ final class Refusals {
     boolean reject(Caller caller, Unit unit, CommandException reason, boolean redirected) {
         forgetPreparation(caller);
         boolean wantsReplica = caller instanceof ClientSession reader && reader.atStandaloneReplica();
-        if (reason == Errors.READ_ONLY && !wantsReplica && (isForCluster(caller, unit) || isForPrimary(caller, unit))) {
+        if (reason == Errors.READ_ONLY && !wantsReplica && passesOn(caller, unit)) {
             return true;
         }
         unit.skip();
@@ -83,27 +83,26 @@ final class Refusals {
         }
     }
 
-    /** Whether a request changes an index over all slots, which every node can do. Then the client is answered here. */
-    private boolean isForCluster(Caller caller, Unit unit) {
+    /**
+     * Passes on a write that a replica need not refuse: one that changes an index over all slots, which every node can do, or one for
+     * the primary. Returns whether it has done so. Then the client is answered here.
+     */
+    private boolean passesOn(Caller caller, Unit unit) {
         if (!(caller instanceof ClientSession session) || unit.isUnknown() || unit.isTransaction() || session.transaction().open()) {
             return false;
         }
         ClusterIndexes all = services.clusterIndexes(session, unit.command(), unit.request());
-        if (all != null) {
-            Permissions permissions = services.newPermissions();
-            try {
-                all.answer(session, unit.command(), unit.request(),
-                        (prefixes, written) -> permissions.allowWithPrefixes(caller, unit.request(), prefixes, written));
-            } catch (CommandException refused) {
-                error(refused.text());
-            }
+        if (all == null) {
+            return services.forPrimary().forward(session, unit.command(), unit.request());
         }
-        return all != null;
-    }
-
-    private boolean isForPrimary(Caller caller, Unit unit) {
-        return caller instanceof ClientSession session && !unit.isUnknown() && !unit.isTransaction()
-                && !session.transaction().open() && services.forPrimary().forward(session, unit.command(), unit.request());
+        Permissions permissions = services.newPermissions();
+        try {
+            all.answer(session, unit.command(), unit.request(),
+                    (prefixes, written) -> permissions.allowWithPrefixes(caller, unit.request(), prefixes, written));
+        } catch (CommandException refused) {
+            error(refused.text());
+        }
+        return true;
     }
 
     /** Answers bytes that are not a valid request, and closes the connection. */

@@ -7,7 +7,6 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.packed.IntegerText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -80,10 +79,7 @@ public final class SlotTrim {
 
     /** An argument as a number of slots or the number of a slot; -1 if it is neither. */
     private static long number(Request request, int argument) {
-        if (!IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))) {
-            return -1;
-        }
-        long number = IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument));
+        long number = QueuedSelect.number(request, argument);
         return number < Slot.COUNT ? Math.max(-1, number) : -1;
     }
 

@@ -18,7 +18,6 @@ import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -375,8 +374,7 @@ public final class StreamApplication implements AppliedStream {
     /** Refuses to select a database that this node does not have, because the following requests would change the wrong one. */
     private void requireDatabase(Command<NodeCall> command, Request select) throws StreamException {
         boolean standalone = command.name().equals(StandaloneDatabases.SELECT);
-        boolean valid = IntegerText.is(select.bytes(), select.offset(1), select.length(1));
-        long number = valid ? IntegerText.parse(select.bytes(), select.offset(1), select.length(1)) : -1;
+        long number = QueuedSelect.number(select, 1);
         boolean exists = standalone ? keyspace.numbers().ofStandalone(number) >= 0
                 : number >= 0 && number < keyspace.numbers().countAtServer(0);
         boolean mayBeMissing = follower.mayLeaveDatabases() && !standalone && !caller.transaction().open();
