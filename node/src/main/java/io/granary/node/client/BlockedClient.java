@@ -32,22 +32,12 @@ public final class BlockedClient {
         this.begunNanos = begunNanos;
     }
 
-    /** See {@link BlockedCommand#withdraw}. */
-    byte @Nullable [] withdraw() {
-        return command.withdraw();
+    BlockedCommand command() {
+        return command;
     }
 
     long begunNanos() {
         return begunNanos;
-    }
-
-    /** Notes that the client was answered. */
-    void answered(@Nullable String error) {
-        command.answered(error);
-    }
-
-    boolean endsWithInput() {
-        return command.endsWithInput();
     }
 
     boolean silent() {

@@ -46,11 +46,6 @@ public final class ReplyBatch {
         leased = valid;
     }
 
-    /** Begins a batch for one command, while the client's other replies are in another buffer of the same event loop. */
-    public void beginAfter(ReplyBatch other) {
-        begin(other.term);
-    }
-
     /** Takes over the writes of another batch whose replies were moved into this buffer. */
     public void acknowledge(ReplyBatch other) {
         loggedTo = Math.max(loggedTo, other.loggedTo);

@@ -270,7 +270,7 @@ public final class Suspension {
             }
         }
         session.commandEnded(null, writer);
-        client.answered(writer.errors() > errors ? writer.lastError() : null);
+        client.command().answered(writer.errors() > errors ? writer.lastError() : null);
         session.flush();
         session.resume();
     }
@@ -296,7 +296,7 @@ public final class Suspension {
         if (waiting == null) {
             return withheld == null;
         }
-        byte[] request = waiting.withdraw();
+        byte[] request = waiting.command().withdraw();
         if (request == null) {
             return false;
         }
@@ -328,7 +328,7 @@ public final class Suspension {
 
     /** Whether the client's command ends when the client closes its side of the connection. */
     boolean endsWithInput() {
-        return blocked != null && blocked.endsWithInput();
+        return blocked != null && blocked.command().endsWithInput();
     }
 
     // ---- replies that wait for the log ----

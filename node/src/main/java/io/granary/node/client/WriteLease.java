@@ -139,12 +139,7 @@ public final class WriteLease {
         return limited ? Unconfirmed.WITHOUT_LEASE : Unconfirmed.REPLACED;
     }
 
-    /** Decides on replies that were withheld in the given term. */
-    public Verdict verdict(int withheldIn) {
-        return verdict(withheldIn, false);
-    }
-
-    /** As {@link #verdict(int)}. Replies that outlast timeouts are refused only after the end of their term. */
+    /** Decides on replies that were withheld in a term. Replies that outlast timeouts are refused only after the end of their term. */
     Verdict verdict(int withheldIn, boolean outlastTimeouts) {
         if (isKept(withheldIn)) {
             return Verdict.SEND;

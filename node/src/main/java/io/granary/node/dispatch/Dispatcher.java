@@ -260,7 +260,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** Begins a unit of a client whose batch the other dispatcher is running. */
     public void beginFor(ClientSession session, Dispatcher other) {
         execution.beginFor(session, other.execution);
-        answers.beginAfter(other.answers);
+        answers.begin(other.answers.term());
         leased = other.leased;
         reply.resp3(session.resp3());
     }

@@ -5,7 +5,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -41,14 +40,9 @@ final class Acceptors implements AutoCloseable {
         }
     }
 
-    /** A bootstrap whose connections are served by the event loops of clients. */
-    ServerBootstrap bootstrap() {
-        return new ServerBootstrap().group(own == null ? loops.group() : own, loops.group()).option(ChannelOption.SO_BACKLOG, backlog);
-    }
-
-    /** A bootstrap whose connections are served by one event loop. */
-    ServerBootstrap bootstrap(EventLoop loop) {
-        return new ServerBootstrap().group(own == null ? loops.group() : own, loop).option(ChannelOption.SO_BACKLOG, backlog);
+    /** A bootstrap whose connections are served by these event loops. */
+    ServerBootstrap bootstrap(EventLoopGroup serving) {
+        return new ServerBootstrap().group(own == null ? loops.group() : own, serving).option(ChannelOption.SO_BACKLOG, backlog);
     }
 
     /**

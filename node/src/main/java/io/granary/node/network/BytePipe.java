@@ -85,12 +85,10 @@ public final class BytePipe implements ReadableByteChannel {
     }
 
     /** Waits for the end. Throws an exception if more bytes come before it. */
-    public void requireEnd() throws IOException {
-        synchronized (this) {
-            await();
-            if (!chunks.isEmpty()) {
-                throw new IOException("there are bytes after the end of the RDB");
-            }
+    public synchronized void requireEnd() throws IOException {
+        await();
+        if (!chunks.isEmpty()) {
+            throw new IOException("there are bytes after the end of the RDB");
         }
     }
 

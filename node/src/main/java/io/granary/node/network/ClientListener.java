@@ -113,32 +113,31 @@ public final class ClientListener implements AutoCloseable {
         unixSocketGroup = configuration.text("unixsocketgroup");
         unixSocketGroup.onChange(this::applyUnixGroup);
         keepAliveSeconds.onChange(this::applyKeepAlive);
-        String refusal = "Unable to listen on this port. Check server logs.";
         LongSetting port = configuration.number("port");
-        open(port, List.of(new TcpPort(port::intValue, false, -1, false, new ArrayList<>())), refusal);
+        open(port, List.of(new TcpPort(port::intValue, false, -1, false, new ArrayList<>())));
         LongSetting tlsPort = configuration.number("tls-port");
-        open(tlsPort, List.of(new TcpPort(tlsPort::intValue, true, -1, false, new ArrayList<>())), refusal);
-        openStandalone(configuration.text("standalone-port"), false, false, refusal);
-        openStandalone(configuration.text("standalone-tls-port"), true, false, refusal);
-        openStandalone(configuration.text("standalone-replica-port"), false, true, refusal);
-        openStandalone(configuration.text("standalone-replica-tls-port"), true, true, refusal);
+        open(tlsPort, List.of(new TcpPort(tlsPort::intValue, true, -1, false, new ArrayList<>())));
+        openStandalone(configuration.text("standalone-port"), false, false);
+        openStandalone(configuration.text("standalone-tls-port"), true, false);
+        openStandalone(configuration.text("standalone-replica-port"), false, true);
+        openStandalone(configuration.text("standalone-replica-tls-port"), true, true);
         bind.onChange(() -> listenAnew(ports, "Failed to bind to specified addresses."));
     }
 
-    private void openStandalone(TextSetting numbers, boolean secured, boolean replica, String refusal) {
+    private void openStandalone(TextSetting numbers, boolean secured, boolean replica) {
         open(numbers, IntStream.range(0, standalone.size())
                 .mapToObj(server -> new TcpPort(() -> StandalonePorts.of(numbers, server), secured, server, replica, new ArrayList<>()))
-                .toList(), refusal);
+                .toList());
     }
 
     /** Adds the ports that a setting names. */
-    private void open(Setting numbers, List<TcpPort> named, String refusal) {
+    private void open(Setting numbers, List<TcpPort> named) {
         ports.addAll(named);
         numbers.onChange(() -> {
             if (named.getFirst().secured()) {
                 tls.require();
             }
-            listenAnew(named, refusal);
+            listenAnew(named, "Unable to listen on this port. Check server logs.");
         });
     }
 
@@ -300,7 +299,7 @@ public final class ClientListener implements AutoCloseable {
     }
 
     private ServerBootstrap bootstrap(boolean secured, int server, boolean replica) {
-        return loops.transport().configure(server >= 0 ? acceptors.bootstrap(loops.standalone(server)) : acceptors.bootstrap())
+        return loops.transport().configure(acceptors.bootstrap(server >= 0 ? loops.standalone(server) : loops.group()))
                 .handler(new Acceptance(registry, young, id, log, server < 0 && !secured && loops.transport() == Transport.EPOLL))
                 .childOption(ChannelOption.ALLOCATOR, loops.allocator())
                 .childHandler(new ChannelInitializer<>() {

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.client.ReplyFields;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
@@ -118,11 +119,9 @@ public final class PeerPorts {
     public void tell(ReplyWriter reply, boolean inSync) {
         reply.map(DIRECTIVES.size() + 1);
         for (String name : DIRECTIVES) {
-            reply.bulk(name);
-            reply.bulk(own(name));
+            ReplyFields.field(reply, name, own(name));
         }
-        reply.bulk(LINK);
-        reply.bulk(inSync ? "ok" : "err");
+        ReplyFields.field(reply, LINK, inSync ? "ok" : "err");
     }
 
     // ---- what the nodes have reported ----
@@ -168,7 +167,7 @@ public final class PeerPorts {
 
     /** As {@link #ofPrimary}, for a replica. It is never the data port, where a client would read other keys. */
     public int ofReplica(@Nullable NodeId replica, int server) {
-        return shown(replica == null ? null : replica, Kind.REPLICA, server);
+        return shown(replica, Kind.REPLICA, server);
     }
 
     /** As in Redis, {@code tls-replication} chooses between the two ports of a node. */

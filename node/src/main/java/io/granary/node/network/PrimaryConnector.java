@@ -114,8 +114,7 @@ public final class PrimaryConnector {
      * @param compressed whether the stream comes from a {@link ConnectionCompressor}
      */
     public void takeOver(ClientSession session, StreamSource source, boolean compressed) {
-        session.followPrimary();
-        takeOver(session, source, allLoops.get().of(session.channel().eventLoop()).dispatcher().follow(session, source), compressed);
+        takeOver(session, source, allLoops.get().dispatcher(session.channel().eventLoop()).follow(session, source), compressed);
     }
 
     /** As the other method, for a stream that is not one of changes alone. */
