@@ -26,7 +26,7 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>THE REPLY IS CURRENT. Another node can acknowledge a write to the slot in two ways. It is elected: the valid lease shows that this had
  * not happened when the request ran. Or this node hands over, to a replica or to the target of a move. Before that it pauses or holds its
- * writes, and linearizable reads wait with them ({@code Execution.barred}). A read that has passed this check had arrived before the
+ * writes, and linearizable reads wait with them ({@code Execution.recheck}). A read that has passed this check had arrived before the
  * hand-over. So the last state of this node was current at some time between the request and its reply. The successor of a planned
  * failover confirms the replies that still wait, but only if the lease was valid after their requests had arrived.
  *
