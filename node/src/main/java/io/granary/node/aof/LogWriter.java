@@ -483,17 +483,7 @@ final class LogWriter implements AutoCloseable {
     public void close() {
         closing = true;
         unpark();
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException _) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.joinUninterruptibly(thread);
         syncs.close();
         turn.lock();
         try {

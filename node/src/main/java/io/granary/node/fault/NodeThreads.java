@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes all threads and executors of a node. An exception that ends a thread or a task goes to {@link Faults}. {@code submit} would
- * hide it in a future, so give tasks to {@code execute}.
+ * Makes all threads and executors of a node, and waits for their end. An exception that ends a thread or a task goes to {@link Faults}.
+ * {@code submit} would hide it in a future, so give tasks to {@code execute}.
  *
  * <p>All threads are daemons. A name that ends with a hyphen gets the number of the thread.
  */
@@ -115,6 +115,35 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
                 return thread;
             }
         };
+    }
+
+    /** Waits for the end of a thread. An interrupt ends the wait, and the caller stays interrupted. */
+    public static void join(Thread thread) {
+        join(thread, 0);
+    }
+
+    /** As {@link #join(Thread)}, with the timeout of {@link Thread#join(long)}. */
+    public static void join(Thread thread, long timeoutMs) {
+        try {
+            thread.join(timeoutMs);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** As {@link #join(Thread)}, but an interrupt does not end the wait. */
+    public static void joinUninterruptibly(Thread thread) {
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException _) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private ThreadFactory factory(String name) {

@@ -9,6 +9,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.WritesForPrimary;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnector;
@@ -303,10 +304,6 @@ public final class Agreement implements AutoCloseable {
     public void close() {
         closed = true;
         thread.interrupt();
-        try {
-            thread.join(END_MS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.join(thread, END_MS);
     }
 }

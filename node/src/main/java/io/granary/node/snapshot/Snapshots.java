@@ -222,7 +222,7 @@ public final class Snapshots implements AutoCloseable {
         }
         abort();
         if (last != null) {
-            awaitEnd(last);
+            NodeThreads.joinUninterruptibly(last);
         }
         awaitReturn();
     }
@@ -244,20 +244,6 @@ public final class Snapshots implements AutoCloseable {
     /** Takes one call of {@link #bar} back, whatever it has returned. */
     public synchronized void unbar() {
         bars--;
-    }
-
-    private static void awaitEnd(Thread ending) {
-        boolean interrupted = false;
-        while (ending.isAlive()) {
-            try {
-                ending.join();
-            } catch (InterruptedException _) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Cancels the running snapshot. All snapshot threads have ended when this method returns. */

@@ -1,6 +1,7 @@
 package io.granary.node.features.compression;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.compression.ValueCompression.Services;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.MemoryBudget;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * other. The next tick adopts the result. Ticks run on one event loop; any thread may call the other methods.
  */
 final class Trainer {
-
 
     private final Keyspace keyspace;
     private final Compression compression;
@@ -206,12 +206,8 @@ final class Trainer {
             closed = true;
         }
         Training last = training;
-        try {
-            if (last != null) {
-                last.thread.join();
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
+        if (last != null) {
+            NodeThreads.join(last.thread);
         }
     }
 

@@ -2,6 +2,7 @@ package io.granary.node.features.following;
 
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan.Phase;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
@@ -229,11 +230,7 @@ public final class MarkerCleaner implements AutoCloseable {
         }
         if (last != null) {
             last.interrupt();
-            try {
-                last.join();
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-            }
+            NodeThreads.join(last);
         }
     }
 }

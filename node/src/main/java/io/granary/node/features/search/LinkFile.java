@@ -173,16 +173,8 @@ public final class LinkFile implements AutoCloseable {
             closed = true;
             last = thread;
         }
-        boolean interrupted = false;
-        while (last != null && last.isAlive()) {
-            try {
-                last.join();
-            } catch (InterruptedException _) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        if (last != null) {
+            NodeThreads.joinUninterruptibly(last);
         }
     }
 }

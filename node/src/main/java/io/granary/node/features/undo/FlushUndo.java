@@ -227,12 +227,8 @@ public final class FlushUndo implements NodeFeature {
                 latest.stop("the node stops");
             }
         }
-        try {
-            if (last != null) {
-                last.join(JOIN_MS);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
+        if (last != null) {
+            NodeThreads.join(last, JOIN_MS);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.RunnerStore.UpstreamState;
 import io.granary.node.features.following.link.UpstreamServers.Server;
@@ -331,11 +332,7 @@ public final class Runner implements AutoCloseable {
             closed = true;
         }
         thread.interrupt();
-        try {
-            thread.join();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.join(thread);
         closeTopology();
         links.values().forEach(Link::leave);
     }

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.network.ByteConnection;
@@ -349,10 +350,6 @@ final class UpstreamReceiver implements AutoCloseable {
         servers.close();
         thread.interrupt();
         disconnect();
-        try {
-            thread.join();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.join(thread);
     }
 }

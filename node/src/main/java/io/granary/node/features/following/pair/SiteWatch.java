@@ -2,6 +2,7 @@ package io.granary.node.features.following.pair;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Loss;
@@ -361,11 +362,7 @@ final class SiteWatch implements AutoCloseable {
             closed = true;
         }
         thread.interrupt();
-        try {
-            thread.join();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.join(thread);
         OtherSite last = other;
         if (last != null) {
             last.close();
