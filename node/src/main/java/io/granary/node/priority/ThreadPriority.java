@@ -1,10 +1,9 @@
 package io.granary.node.priority;
 
+import io.granary.node.system.SystemCalls;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
@@ -112,10 +111,7 @@ public enum ThreadPriority {
         });
     }
 
-    /**
-     * The two system calls, which not every libc has a function for. The shape is that of the calls for memory, since each
-     * shape costs the JVM a tenth of a second at a start.
-     */
+    /** The two system calls, which not every libc has a function for. */
     private record Calls(MethodHandle syscall, long read, long write) {
 
         private static final int SCHED_OTHER = 0;
@@ -134,11 +130,7 @@ public enum ThreadPriority {
         }
 
         private static MethodHandle link() {
-            ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
-            ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
-            Linker linker = Linker.nativeLinker();
-            return linker.downcallHandle(linker.defaultLookup().find("syscall").orElseThrow(),
-                    FunctionDescriptor.of(word, word, word, word, integer, integer, word));
+            return SystemCalls.find("syscall").orElseThrow();
         }
 
         private boolean read(long threadId, MemorySegment attributes) {

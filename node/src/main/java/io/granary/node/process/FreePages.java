@@ -1,5 +1,6 @@
 package io.granary.node.process;
 
+import io.granary.node.system.SystemCalls;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -28,13 +29,14 @@ final class FreePages {
 
     private final @Nullable MethodHandle madvise;
     private final @Nullable MethodHandle memset;
+    /** Null if the C library is not glibc. */
     private final @Nullable MethodHandle mallocTrim;
 
     private FreePages(boolean heap) {
         boolean linux = System.getProperty("os.name").equals("Linux");
         madvise = linux && heap ? onHeap("madvise") : null;
         memset = linux && heap ? onHeap("memset") : null;
-        mallocTrim = linux ? ofGlibc("malloc_trim") : null;
+        mallocTrim = linux ? SystemCalls.find("malloc_trim").orElse(null) : null;
     }
 
     static FreePages ofThisSystem() {
@@ -52,15 +54,6 @@ final class FreePages {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().find(name).orElseThrow(),
                 FunctionDescriptor.of(word, ValueLayout.ADDRESS, word, word), Linker.Option.critical(true));
-    }
-
-    /** Null if the C library is not glibc. The shape is that of all other system calls, because each shape costs the JVM 0.1 s. */
-    private static @Nullable MethodHandle ofGlibc(String name) {
-        ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
-        ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
-        Linker linker = Linker.nativeLinker();
-        return linker.defaultLookup().find(name).map(function -> linker.downcallHandle(
-                function, FunctionDescriptor.of(word, word, word, word, integer, integer, word))).orElse(null);
     }
 
     /** Releases the pages of so many free bytes of the young generation. */
@@ -88,7 +81,7 @@ final class FreePages {
      * default, glibc raises this limit to twice the size of the largest freed buffer.
      */
     void limitNative(long bytes) {
-        MethodHandle mallopt = mallocTrim == null ? null : ofGlibc("mallopt");
+        MethodHandle mallopt = mallocTrim == null ? null : SystemCalls.find("mallopt").orElse(null);
         if (mallopt == null) {
             return;
         }

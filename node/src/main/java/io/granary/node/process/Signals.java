@@ -2,9 +2,7 @@ package io.granary.node.process;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.ValueLayout;
+import io.granary.node.system.SystemCalls;
 import java.lang.invoke.MethodHandle;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -66,13 +64,8 @@ final class Signals implements InvocationHandler {
         call("setsid", 0, 0);
     }
 
-    /** The shape is that of all other system calls, because each shape costs the JVM 0.1 s at the start. */
     private static void call(String function, long first, long second) {
-        ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
-        ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
-        Linker linker = Linker.nativeLinker();
-        MethodHandle call = linker.downcallHandle(linker.defaultLookup().find(function).orElseThrow(),
-                FunctionDescriptor.of(word, word, word, word, integer, integer, word));
+        MethodHandle call = SystemCalls.find(function).orElseThrow();
         try {
             long _ = (long) call.invokeExact(first, second, 0L, 0, 0, 0L);
         } catch (Throwable failure) {

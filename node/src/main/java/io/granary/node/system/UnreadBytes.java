@@ -1,11 +1,6 @@
 package io.granary.node.system;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 
 /** Asks Linux whether a socket has bytes that the process has not read. Netty has no call for that. */
@@ -13,11 +8,7 @@ final class UnreadBytes {
 
     private static final int MSG_PEEK = 2;
     private static final long SINK = Arena.global().allocate(1).address();
-
-    /** The shape is that of all other system calls, because each shape costs the JVM 0.1 s. */
-    private static final MethodHandle RECV = Linker.nativeLinker().downcallHandle(
-            Linker.nativeLinker().defaultLookup().find("recv").orElseThrow(),
-            FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_LONG));
+    private static final MethodHandle RECV = SystemCalls.find("recv").orElseThrow();
 
     private UnreadBytes() {}
 
