@@ -100,7 +100,7 @@ public final class Node implements Server {
         base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt, this::refusesHeap, this::spillIfShort);
         storage = Storage.of(base, this::allocator);
         clients = Clients.of(base, storage, this::table);
-        peers = new Peers(base, storage, clients, this::loops, this::makeDurable, this::savedUpToNow);
+        peers = Peers.of(base, storage, clients, this);
         copies = Copies.of(base, storage, clients, peers, this);
         moves = Moves.of(base, storage, peers, copies, this);
         Features optional = Features.of(base, storage, clients, peers, copies, this);
@@ -248,6 +248,10 @@ public final class Node implements Server {
         return base;
     }
 
+    Peers peers() {
+        return peers;
+    }
+
     EventLoops loops() {
         return loops;
     }
@@ -365,11 +369,11 @@ public final class Node implements Server {
         features.forEach(NodeFeature::serving);
     }
 
-    private BooleanSupplier savedUpToNow() {
+    BooleanSupplier savedUpToNow() {
         return copies.savedUpToNow();
     }
 
-    private boolean makeDurable(long offset) {
+    boolean makeDurable(long offset) {
         return copies.appendOnlyFile().makeDurable(offset);
     }
 
