@@ -97,12 +97,7 @@ public final class LatencyHistogram {
         return sum;
     }
 
-    /** The duration in microseconds that the given percentage of all durations does not exceed; 0 if there are none. */
-    public double microsAt(double percentile) {
-        return microsAt(percentile, count());
-    }
-
-    /** As the other method, for a caller that has the {@link #count} already. */
+    /** The duration in microseconds that the given percentage of all {@link #count} durations does not exceed; 0 if there are none. */
     public double microsAt(double percentile, long count) {
         long wanted = Math.max(1, (long) (count * Math.min(percentile, 100) / 100 + 0.5));
         long seen = 0;

@@ -3,7 +3,7 @@ package io.granary.node.system;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** Generates names of 40 random hexadecimal digits, for run IDs and replication IDs. Any thread may call it. */
+/** Generates names of 40 random hexadecimal digits, for run IDs, replication IDs and secrets. Any thread may call it. */
 public final class RandomNames implements Supplier<String> {
 
     private static final int DIGITS = 40;

@@ -1,8 +1,8 @@
 package io.granary.node.warmup;
 
+import io.granary.node.system.RandomNames;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -14,7 +14,6 @@ import java.util.concurrent.locks.LockSupport;
 final class Phases {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final int SECRET_BYTES = 20;
 
     /** No client of the script waits for a key in these slots. */
     private static final String MIGRATED_SLOTS = "0 4095";
@@ -38,7 +37,7 @@ final class Phases {
 
     void run() throws IOException {
         Script script = Script.read();
-        String secret = secret();
+        String secret = new RandomNames(new SecureRandom()).get();
         try (TemporaryNode first = startNode(secret); Workload workload = new Workload(script, first::open, throttle)) {
             if (clustered) {
                 first.require("CLUSTER ADDSLOTSRANGE 0 16383");
@@ -64,12 +63,6 @@ final class Phases {
 
     private TemporaryNode startNode(String secret) throws IOException {
         return new TemporaryNode(real.configuration(), real.tls(), secret, real::newTemporaryNode);
-    }
-
-    private static String secret() {
-        byte[] secret = new byte[SECRET_BYTES];
-        new SecureRandom().nextBytes(secret);
-        return HexFormat.of().formatHex(secret);
     }
 
     private static boolean acceptsWrites(TemporaryNode node) throws IOException {

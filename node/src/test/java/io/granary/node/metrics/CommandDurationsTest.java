@@ -20,7 +20,7 @@ class CommandDurationsTest {
             durations.note(1, 200);
             assertThat(of(1).count()).isEqualTo(calls);
         }
-        assertThat(of(1).microsAt(100)).isEqualTo(0.2);
+        assertThat(of(1).microsAt(100, of(1).count())).isEqualTo(0.2);
         assertThat(of(0).count()).isZero();
     }
 

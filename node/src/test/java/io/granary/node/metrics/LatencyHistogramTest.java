@@ -22,7 +22,7 @@ class LatencyHistogramTest {
     void aDurationIsRoundedUpAsInRedis(long nanos, double micros) {
         histogram.record(nanos);
 
-        assertThat(histogram.microsAt(50)).isEqualTo(micros);
+        assertThat(histogram.microsAt(50, histogram.count())).isEqualTo(micros);
     }
 
     @ParameterizedTest
@@ -39,7 +39,8 @@ class LatencyHistogramTest {
         Arrays.sort(durations);
         double exact = durations[(int) Math.round(durations.length * percentile / 100) - 1] / 1000.0;
 
-        assertThat(histogram.microsAt(percentile)).as("seed %d", seed).isCloseTo(exact, within(exact / 100 + 0.001));
+        assertThat(histogram.microsAt(percentile, histogram.count())).as("seed %d", seed)
+                .isCloseTo(exact, within(exact / 100 + 0.001));
     }
 
     @Test
@@ -52,7 +53,7 @@ class LatencyHistogramTest {
         sum.add(histogram);
 
         assertThat(sum.count()).isEqualTo(3);
-        assertThat(sum.microsAt(100)).isCloseTo(70_000, within(700.0));
+        assertThat(sum.microsAt(100, sum.count())).isCloseTo(70_000, within(700.0));
         assertThat(sum.buckets()).extracting(LatencyHistogram.Bucket::calls).containsExactly(2L, 3L);
     }
 
