@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerRefusal;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.SocketReason;
@@ -45,11 +46,13 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
 
     private enum Stage { DIALOGUE, ANNOUNCEMENT, TRANSFER, LOADING, STREAM, OVER }
 
-    private final LinkOwner owner;
+    private final ReplicationClient owner;
+    private final Replication replication;
     private final PrimaryConnector connector;
     private final Handshake handshake;
     private final Clock clock;
     private final LongSupplier timeoutMs;
+    private final NodeLog log;
     private final LineGatherer lines = new LineGatherer(LINE_BYTES_MAX);
 
     private volatile @Nullable ChannelFuture connecting;
@@ -69,12 +72,16 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     private boolean loading;
     private boolean closed;
 
-    PrimaryLink(LinkOwner owner, PrimaryConnector connector, Handshake handshake, Clock clock, LongSupplier timeoutMs) {
+    PrimaryLink(
+            ReplicationClient owner, Replication replication, PrimaryConnector connector, Handshake handshake, LongSupplier timeoutMs,
+            NodeLog log) {
         this.owner = owner;
+        this.replication = replication;
         this.connector = connector;
         this.handshake = handshake;
-        this.clock = clock;
         this.timeoutMs = timeoutMs;
+        this.log = log;
+        clock = replication.clock();
         heardNanos = clock.nanos();
         pausedNanos = heardNanos;
     }
@@ -89,7 +96,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         attempt.addListener(_ -> {
             if (!attempt.isSuccess()) {
                 String reason = "Error condition on socket for SYNC: " + SocketReason.of(attempt.cause());
-                owner.ended(this, new LinkEnd(LinkEnd.Kind.LOST, reason));
+                owner.endLink(this, new LinkEnd(LinkEnd.Kind.LOST, reason));
             }
         });
         if (!owner.current(this)) {
@@ -240,7 +247,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
             last.close();
         }
         dropEarly();
-        owner.ended(this, end);
+        owner.endLink(this, end);
         end = null;
     }
 
@@ -291,7 +298,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         if (stage != Stage.STREAM) {
             return;
         }
-        boolean full = owner.isFull();
+        boolean full = replication.isFull();
         if (channel().config().isAutoRead() == full) {
             heardNanos = clock.nanos();
             channel().config().setAutoRead(!full);
@@ -339,14 +346,14 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
             case Handshake.Step.Retry(String reason) -> end(LinkEnd.Kind.LATER, reason, refusal);
             case Handshake.Step.Refuse(String reason) -> end(LinkEnd.Kind.FAULT, reason, refusal);
             case Handshake.Step.FullSync full -> {
-                owner.notice("Full resync from master: " + full.id() + ":" + full.offset());
+                log.notice("Full resync from master: " + full.id() + ":" + full.offset());
                 accepted();
                 owner.reached(this, LinkPhase.SYNC);
                 place = full;
                 stage = Stage.ANNOUNCEMENT;
             }
             case Handshake.Step.Continue(String id) -> {
-                owner.notice("Successful partial resynchronization with master.");
+                log.notice("Successful partial resynchronization with master.");
                 accepted();
                 if (owner.goesOn(this, id)) {
                     beginStream();
@@ -359,7 +366,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
 
     private void accepted() {
         if (!handshake.oddities().isEmpty()) {
-            owner.notice(handshake.oddities());
+            log.notice(handshake.oddities());
         }
         owner.accepted(this);
     }
@@ -380,12 +387,12 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
                     + "'), are you sure the host and port are right?");
             return;
         }
-        owner.notice("MASTER <-> REPLICA sync: receiving " + (begun.expected() > 0
+        log.notice("MASTER <-> REPLICA sync: receiving " + (begun.expected() > 0
                 ? begun.expected() + " bytes from master" : "streamed RDB from master with EOF"));
         transfer = begun;
         stage = Stage.TRANSFER;
         loading = true;
-        begun.start(owner.intake(), this, owner.threads());
+        begun.start(replication.intake(), this, replication.faults().threads());
         receive(in);
     }
 
@@ -442,7 +449,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         if (stage == Stage.OVER) {
             return;
         }
-        PrimaryStream begun = new PrimaryStream(this, owner, connector, channel());
+        PrimaryStream begun = new PrimaryStream(this, owner, replication, connector, channel(), log);
         stream = begun;
         stage = Stage.STREAM;
         owner.reached(this, LinkPhase.CONNECTED);

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.node.dispatch.StreamException;
 import io.granary.node.dispatch.StreamFollower;
+import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.PrimarySession;
 import io.granary.resp.Request;
@@ -28,8 +29,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private static final int PROGRESS_BYTES = 512 * 1024;
 
     private final PrimaryLink link;
-    private final LinkOwner owner;
+    private final ReplicationClient owner;
+    private final Replication replication;
+    private final ReplicationLog history;
     private final Channel channel;
+    private final NodeLog log;
     private final PrimarySession session;
     /** Whether the primary has sent REPLCONF GETACK. */
     private boolean ackRequested;
@@ -46,12 +50,16 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private long sentPriority = ReplicaPriority.DEFAULT;
     private long sentOffset;
 
-    PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
+    PrimaryStream(
+            PrimaryLink link, ReplicationClient owner, Replication replication, PrimaryConnector connector, Channel channel, NodeLog log) {
         this.link = link;
         this.owner = owner;
+        this.replication = replication;
         this.channel = channel;
+        this.log = log;
+        history = replication.history();
         session = connector.follow(channel, this);
-        session.select(owner.streamDatabase());
+        session.select(Math.max(0, history.database()));
     }
 
     /** Like {@link #apply}, but the bytes may be buffered for further reads, at most until {@link #applyGathered}. */
@@ -81,45 +89,45 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
             if (ackRequested) {
                 ackRequested = false;
                 // in this order: an fsync that the acknowledgement misses must see the request
-                ackRequestOffset = owner.offset();
+                ackRequestOffset = history.offset();
                 acknowledge();
-            } else if (owner.offset() - sentOffset >= PROGRESS_BYTES) {
+            } else if (history.offset() - sentOffset >= PROGRESS_BYTES) {
                 acknowledge();
             }
-            owner.appliedSome();
+            history.wake();
         }
     }
 
     /** Sends the applied offset and the offset on disk to the primary. */
     void acknowledge() {
-        sentOffset = owner.offset();
+        sentOffset = history.offset();
         String offset = Long.toString(sentOffset);
-        boolean always = owner.syncsEachWrite();
-        long onDisk = owner.offsetOnDisk();
+        boolean always = replication.syncsEachWrite();
+        long onDisk = replication.offsetOnDisk();
         sentFsyncAlways = always;
         sentSyncedOffset = onDisk;
-        if (!owner.mayConfirm()) {
+        if (!replication.mayConfirm()) {
             return;
         }
         String[] args = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}
                 : always ? new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always"}
                 : new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk)};
-        long stallMs = owner.diskStallMs();
+        long stallMs = replication.diskStallMs();
         if (stallMs != sentStallMs) {
             sentStallMs = stallMs;
             args = Stream.concat(Stream.of(args), Stream.of("DISK-STALL", Long.toString(stallMs))).toArray(String[]::new);
         }
-        long priority = owner.priority();
+        long priority = replication.settings().priority();
         if (priority != sentPriority) {
             sentPriority = priority;
             args = Stream.concat(Stream.of(args), Stream.of("PRIORITY", Long.toString(priority))).toArray(String[]::new);
         }
-        long expansionLimit = owner.expansionLimit();
+        long expansionLimit = replication.room().expansionLimit();
         if (expansionLimit != sentExpansionLimit) {
             sentExpansionLimit = expansionLimit;
             args = Stream.concat(Stream.of(args), Stream.of("EXPANSION-LIMIT", Long.toString(expansionLimit))).toArray(String[]::new);
         }
-        long maxMemory = owner.maxMemory();
+        long maxMemory = replication.settings().maxMemory();
         if (maxMemory != sentMaxMemory) {
             sentMaxMemory = maxMemory;
             args = Stream.concat(Stream.of(args), Stream.of("MAXMEMORY", Long.toString(maxMemory))).toArray(String[]::new);
@@ -133,7 +141,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
      */
     boolean hasUnsentFsync() {
         long sent = sentSyncedOffset;
-        return sent < ackRequestOffset && (owner.offsetOnDisk() > sent || (sentFsyncAlways && !owner.syncsEachWrite()));
+        return sent < ackRequestOffset && (replication.offsetOnDisk() > sent || (sentFsyncAlways && !replication.syncsEachWrite()));
     }
 
     @Override
@@ -155,7 +163,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
 
     @Override
     public void applied(MemorySegment bytes, long from, long length, int database) {
-        owner.applied(bytes, from, length, database);
+        history.appendRaw(bytes, from, length, database);
     }
 
     @Override
@@ -176,26 +184,27 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
 
     @Override
     public void diverged() {
-        owner.diverged();
+        replication.dataset().leaveHistory();
     }
 
     @Override
     public void erred(String command, String error) {
-        owner.erred(command, error);
+        replication.erred(command, error);
     }
 
     @Override
     public void refused(@Nullable String command, String error) {
-        owner.erred(command == null ? "<unknown>" : command, error);
+        replication.erred(command == null ? "<unknown>" : command, error);
     }
 
     @Override
     public void leftOut(String definition) {
-        owner.leftOut(definition);
+        log.warning("MASTER <-> REPLICA sync: left out '" + definition
+                + "' of the primary, because this version has no search indexes. The keys are complete.");
     }
 
     @Override
     public void warn(String line) {
-        owner.notice("Warning: " + line);
+        log.notice("Warning: " + line);
     }
 }

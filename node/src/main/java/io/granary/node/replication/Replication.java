@@ -150,6 +150,7 @@ public final class Replication implements AutoCloseable {
         }
     }
 
+    /** Whether a write is safe on this node only when it is on disk: {@code appendfsync always}. From any thread. */
     boolean syncsEachWrite() {
         return inSync.marked() || syncsEachWrite.getAsBoolean();
     }
@@ -202,7 +203,10 @@ public final class Replication implements AutoCloseable {
         ending = on;
     }
 
-    /** Among three members, the files of an orderly shutdown must have each write that this replica has confirmed. */
+    /**
+     * Whether an offset that was read before this call may be acknowledged. Among three members, the files of an orderly shutdown must
+     * have each write that this replica has confirmed.
+     */
     boolean mayConfirm() {
         InSyncRecord record = ending && !inSync.marked() ? inSync.latest() : null;
         return record == null || !record.trustsFiles();
@@ -513,6 +517,7 @@ public final class Replication implements AutoCloseable {
         return true;
     }
 
+    /** Whether this node has no memory for further changes. */
     boolean isFull() {
         return condition.budget().recount() == MemoryPressure.FULL;
     }

@@ -1,12 +1,10 @@
 package io.granary.node.replication;
 
-import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
-import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * second, because a full sync is expensive for the primary. If the stream fails again after each full sync, it grows to an hour. The
  * applied data is kept in any case, unless {@code repl-diskless-load} requires its deletion for a snapshot that is known to be complete.
  */
-final class ReplicationClient implements LinkOwner {
+final class ReplicationClient {
 
     private static final long RETRY_MS = 100;
     private static final long RETRY_MS_MAX = 1000;
@@ -186,11 +184,11 @@ final class ReplicationClient implements LinkOwner {
                 return;
             }
             Handshake handshake = new Handshake(settings.introduction(session, dataset.hasPromisedData()), psyncRequest(), nodeId);
-            next = new PrimaryLink(this, connector, handshake, replication.clock(), settings::timeoutMs);
+            next = new PrimaryLink(this, replication, connector, handshake, settings::timeoutMs, log);
             link = next;
         }
         if (address.isUnresolved()) {
-            ended(next, new LinkEnd(LinkEnd.Kind.LOST, "the address of " + host + " is not known"));
+            endLink(next, new LinkEnd(LinkEnd.Kind.LOST, "the address of " + host + " is not known"));
             return;
         }
         replication.reached(this, LinkPhase.CONNECTING);
@@ -211,13 +209,8 @@ final class ReplicationClient implements LinkOwner {
         return new Handshake.Wish(canResume ? history.ids().id() : null, history.offset() + 1, takesOver);
     }
 
-    @Override
-    public void ended(PrimaryLink ended, LinkEnd end) {
-        endLink(ended, end);
-    }
-
-    /** Schedules the next attempt, once per link. */
-    private void endLink(@Nullable PrimaryLink ended, LinkEnd end) {
+    /** The link has ended and its memory is free. Schedules the next attempt, once per link. From any thread. */
+    void endLink(@Nullable PrimaryLink ended, LinkEnd end) {
         long delayMs;
         boolean rejected;
         synchronized (this) {
@@ -255,7 +248,7 @@ final class ReplicationClient implements LinkOwner {
             case FAULT, NEEDS_FULL_SYNC -> {
                 long offset = replication.offset();
                 // the stream has failed twice at the same offset, or this node is out of memory: a full sync may succeed instead
-                needsFullSync |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || isFull()));
+                needsFullSync |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || replication.isFull()));
                 faultOffset = offset;
                 long backoffMs = Math.min(ERROR_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(faults++, 10));
                 if (!wasUp) {
@@ -284,15 +277,18 @@ final class ReplicationClient implements LinkOwner {
         lastEnd = end;
     }
 
-    // ---- callbacks of the link ----
+    // ---- callbacks of the link: on its event loop, unless they say otherwise ----
 
-    @Override
-    public boolean current(PrimaryLink caller) {
+    /**
+     * Whether the link is still the current one. If the caller holds a slot's lock, the answer stays true until it releases the
+     * lock.
+     */
+    boolean current(PrimaryLink caller) {
         return !stopped && link == caller && replication.isCurrent(this);
     }
 
-    @Override
-    public void reached(PrimaryLink by, LinkPhase phase) {
+    /** The link has reached another phase. */
+    void reached(PrimaryLink by, LinkPhase phase) {
         synchronized (this) {
             if (link != by) {
                 return;
@@ -307,8 +303,8 @@ final class ReplicationClient implements LinkOwner {
         replication.reached(this, phase);
     }
 
-    @Override
-    public void accepted(PrimaryLink by) {
+    /** The primary has accepted this node as its replica, with a full or a partial sync. */
+    void accepted(PrimaryLink by) {
         boolean failoverRequested;
         synchronized (this) {
             failoverRequested = takesOver;
@@ -319,23 +315,16 @@ final class ReplicationClient implements LinkOwner {
         }
     }
 
-    @Override
-    public boolean goesOn(PrimaryLink by, String id) {
+    /**
+     * A partial sync was accepted: the stream continues after this node's offset. {@code id} is the new replication ID, or null.
+     * Returns false if the link is no longer the current one.
+     */
+    boolean goesOn(PrimaryLink by, @Nullable String id) {
         return dataset.goesOn(() -> current(by), id);
     }
 
-    @Override
-    public SnapshotIntake intake() {
-        return replication.intake();
-    }
-
-    @Override
-    public NodeThreads threads() {
-        return replication.faults().threads();
-    }
-
-    @Override
-    public boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync position) {
+    /** Makes a checked file this node's copy. Returns false if the link is no longer the current one. Called by the loading thread. */
+    boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync position) {
         boolean claimed = dataset.claim(() -> current(by), file, content, position);
         if (claimed) {
             onSnapshotLoaded(by);
@@ -343,8 +332,11 @@ final class ReplicationClient implements LinkOwner {
         return claimed;
     }
 
-    @Override
-    public boolean swapIn(PrimaryLink by, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync position) {
+    /**
+     * Replaces this node's data by a snapshot. Returns false if the link is no longer the current one. Called by the loading
+     * thread.
+     */
+    boolean swapIn(PrimaryLink by, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync position) {
         boolean swapped = dataset.swapIn(() -> current(by), data, rdb, position);
         if (swapped) {
             onSnapshotLoaded(by);
@@ -360,92 +352,11 @@ final class ReplicationClient implements LinkOwner {
         replication.loaded(this, by.silentMs());
     }
 
-    @Override
-    public int streamDatabase() {
-        return Math.max(0, dataset.history().database());
-    }
-
-    @Override
-    public long offset() {
-        return replication.offset();
-    }
-
-    @Override
-    public long offsetOnDisk() {
-        return replication.offsetOnDisk();
-    }
-
-    @Override
-    public boolean syncsEachWrite() {
-        return replication.syncsEachWrite();
-    }
-
-    @Override
-    public boolean mayConfirm() {
-        return replication.mayConfirm();
-    }
-
-    @Override
-    public long maxMemory() {
-        return settings.maxMemory();
-    }
-
-    @Override
-    public long expansionLimit() {
-        return replication.room().expansionLimit();
-    }
-
-    @Override
-    public long priority() {
-        return settings.priority();
-    }
-
-    @Override
-    public boolean isFull() {
-        return replication.isFull();
-    }
-
-    @Override
-    public long diskStallMs() {
-        return replication.diskStallMs();
-    }
-
     /** Called when more of the replication log is on disk. Thread-safe. */
     void synced() {
         PrimaryLink open = link;
         if (open != null && up) {
             open.synced();
         }
-    }
-
-    @Override
-    public void applied(MemorySegment bytes, long from, long length, int database) {
-        dataset.history().appendRaw(bytes, from, length, database);
-    }
-
-    @Override
-    public void appliedSome() {
-        dataset.history().wake();
-    }
-
-    @Override
-    public void diverged() {
-        dataset.leaveHistory();
-    }
-
-    @Override
-    public void erred(String command, String error) {
-        replication.erred(command, error);
-    }
-
-    @Override
-    public void leftOut(String definition) {
-        log.warning("MASTER <-> REPLICA sync: left out '" + definition
-                + "' of the primary, because this version has no search indexes. The keys are complete.");
-    }
-
-    @Override
-    public void notice(String line) {
-        log.notice(line);
     }
 }
