@@ -24,6 +24,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     static final int PAYLOAD_BYTES_MAX = 512 * 1024 * 1024 + 64 * 1024;
 
     private final ClusterBus bus;
+    private final ClusterBus.Listener listener;
     private final long number;
     private final boolean inbound;
     private final LinkGate gate;
@@ -41,8 +42,9 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     private boolean closed;
     private long heardNanos;
 
-    BusLink(ClusterBus bus, long number, boolean inbound, LinkGate gate) {
+    BusLink(ClusterBus bus, ClusterBus.Listener listener, long number, boolean inbound, LinkGate gate) {
         this.bus = bus;
+        this.listener = listener;
         this.number = number;
         this.inbound = inbound;
         this.gate = gate;
@@ -177,7 +179,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
         ByteBuf in = (ByteBuf) message;
         try {
             if (!closed && !known && peer != null) {
-                bus.strangerSends(this, peer);
+                listener.strangerSends(this, peer);
             }
             if (!closed && !reader.read(in, payloadLimit(), this)) {
                 refuse(reader.refusal());
@@ -199,9 +201,9 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
         if (MessagePiece.isOne(ByteBuffer.wrap(frame))) {
             piece(Unpooled.wrappedBuffer(frame).skipBytes(MessagePiece.HEAD_BYTES));
         } else if (MessageFrame.isOne(ByteBuffer.wrap(frame))) {
-            bus.published(this, Unpooled.wrappedBuffer(frame));
+            listener.published(this, Unpooled.wrappedBuffer(frame));
         } else {
-            bus.received(this, frame);
+            listener.received(this, frame);
         }
     }
 
@@ -226,13 +228,13 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     @Override
     public void longFrame(ByteBuf frame) {
         if (!closed) {
-            bus.published(this, frame);
+            listener.published(this, frame);
         }
     }
 
     @Override
     public boolean wants(ByteBuf beginning, int frameLength) {
-        return !closed && bus.wants(beginning, frameLength);
+        return !closed && listener.wants(beginning, frameLength);
     }
 
     @Override

@@ -13,7 +13,6 @@ import io.granary.node.pubsub.TopicKind;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -45,11 +44,7 @@ final class BusMessages implements Relay {
 
     @Override
     public void execute(Runnable task) {
-        try {
-            bus.thread().execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node stops
-        }
+        bus.execute(task);
     }
 
     @Override

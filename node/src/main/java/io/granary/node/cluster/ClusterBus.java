@@ -124,6 +124,15 @@ final class ClusterBus {
         return thread;
     }
 
+    /** Runs a task on the bus thread, unless that has ended. From any thread. */
+    void execute(Runnable task) {
+        try {
+            thread.execute(task);
+        } catch (RejectedExecutionException _) {
+            // the node stops
+        }
+    }
+
     /** Opens the listening sockets. Peers have to wait until {@link #letIn}. The operator reads the message of a failure. */
     void bind(List<BindAddress> addresses, int port, SocketMark mark) throws IOException {
         // all of IPv6 first: that socket takes IPv4 as well, and leaves no room for one that takes IPv4 alone
@@ -146,12 +155,7 @@ final class ClusterBus {
 
     /** Closes the links that have not proven what {@code cluster-bus-secret} demands now. Members connect again. From any thread. */
     private void dropOutdated() {
-        try {
-            thread.execute(() -> links.values().stream().filter(link -> !link.gate().isCurrent()).toList()
-                    .forEach(link -> drop(link, false)));
-        } catch (RejectedExecutionException _) {
-            // the node stops
-        }
+        execute(() -> links.values().stream().filter(link -> !link.gate().isCurrent()).toList().forEach(link -> drop(link, false)));
     }
 
     private boolean listen(BindAddress address, int port) throws IOException {
@@ -202,7 +206,7 @@ final class ClusterBus {
                     return;
                 }
                 // numbers are given out and links kept on the bus's thread, which this is
-                BusLink link = new BusLink(ClusterBus.this, --lastAccepted, true, new LinkGate(guard, null, complaints));
+                BusLink link = new BusLink(ClusterBus.this, listener, --lastAccepted, true, new LinkGate(guard, null, complaints));
                 links.put(link.number(), link);
                 linkCount = links.size();
                 if (tls.forCluster()) {
@@ -216,7 +220,7 @@ final class ClusterBus {
 
     /** Connects to a peer. The listener is told the result. A host name is resolved on another thread, because that may take long. */
     void connect(long number, String host, int port) {
-        BusLink link = new BusLink(this, number, false, new LinkGate(guard, BusGuard.target(host, port), complaints));
+        BusLink link = new BusLink(this, listener, number, false, new LinkGate(guard, BusGuard.target(host, port), complaints));
         links.put(number, link);
         linkCount = links.size();
         InetAddress address = IpAddress.parse(host);
@@ -379,22 +383,6 @@ final class ClusterBus {
             drop(unknown.iterator().next(), false);
         }
         listener.accepted(link);
-    }
-
-    void strangerSends(BusLink link, NodeId peer) {
-        listener.strangerSends(link, peer);
-    }
-
-    void received(BusLink link, byte[] frame) {
-        listener.received(link, frame);
-    }
-
-    void published(BusLink link, ByteBuf frame) {
-        listener.published(link, frame);
-    }
-
-    boolean wants(ByteBuf beginning, int frameLength) {
-        return listener.wants(beginning, frameLength);
     }
 
     void nonsense(BusLink link, String reason) {

@@ -194,7 +194,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     @Override
     public void follow(NodeId primary, String host, int port) {
-        endLease();
+        leaseLost();
         turns.incrementAndGet();
         roles.execute(() -> {
             try {
@@ -337,14 +337,6 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         lease.until(untilNanos);
     }
 
-    private void endLease() {
-        if (condition.delays().paused(PausePurpose.FAILOVER)) {
-            lease.handedOver();
-        } else {
-            lease.lost();
-        }
-    }
-
     @Override
     public void leaseForEver() {
         lease.unlimited();
@@ -352,7 +344,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     @Override
     public void leaseLost() {
-        endLease();
+        if (condition.delays().paused(PausePurpose.FAILOVER)) {
+            lease.handedOver();
+        } else {
+            lease.lost();
+        }
     }
 
     @Override

@@ -19,7 +19,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -104,11 +103,7 @@ final class EventForwarder implements EventForwarding, Runnable {
             }
         }
         if (!links.isEmpty() && add(new Event(frame(channel.bytes(), text), links))) {
-            try {
-                bus.thread().execute(this);
-            } catch (RejectedExecutionException _) {
-                // the node stops
-            }
+            bus.execute(this);
         }
     }
 

@@ -62,7 +62,7 @@ public final class GossipDriver {
     private static final long APPLIED_POLL_MS = 1;
     private static final long APPLIED_WAIT_MS = 5000;
     private static final long START_TIMEOUT_S = 30;
-    private static final Output.Answer STOPPED = new Output.Answer(0, null, "ERR the server is shutting down");
+    static final Output.Answer STOPPED = new Output.Answer(0, null, "ERR the server is shutting down");
 
     private final GossipSettings initialSettings;
     private final NodesFileStore store;
@@ -362,11 +362,7 @@ public final class GossipDriver {
      * node has ended, and have no effect then.
      */
     private void tell(Runnable task) {
-        try {
-            run(task);
-        } catch (RejectedExecutionException _) {
-            // the node stops
-        }
+        bus.execute(() -> guarded(task));
     }
 
     /** Runs a task that uses the machine. If the machine contradicts itself, the node stops. */

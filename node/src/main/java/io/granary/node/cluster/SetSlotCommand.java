@@ -195,20 +195,24 @@ final class SetSlotCommand implements AutoCloseable {
         }
         if (fromPrimary) {
             CompletableFuture<Output.Answer> stored = services.order(new OperatorRequest.FromPrimary(request(wish)));
-            String error = wish.opens() && condition.writeQuorum() ? stored.join().error() : null;
-            if (error != null) {
-                throw new CommandException(error);
+            if (wish.opens() && condition.writeQuorum()) {
+                requireAccepted(stored.join());
             }
             call.reply().ok();
         } else if (client == null || client.inTransaction()) {
-            String refusal = news.hasReaders() ? rehearse(wish).error() : null;
-            String error = refusal != null ? refusal : tellAndMake(wish).join().error();
-            if (error != null) {
-                throw new CommandException(error);
+            if (news.hasReaders()) {
+                requireAccepted(rehearse(wish));
             }
+            requireAccepted(tellAndMake(wish).join());
             call.reply().ok();
         } else {
             begin(client, wish);
+        }
+    }
+
+    private static void requireAccepted(Output.Answer answer) {
+        if (answer.error() != null) {
+            throw new CommandException(answer.error());
         }
     }
 
@@ -244,7 +248,7 @@ final class SetSlotCommand implements AutoCloseable {
         int options = named ? 5 : 4;
         boolean timed = request.count() == options + 2 && request.is(options, "TIMEOUT");
         if (!named && !verb.equals("STABLE") || request.count() != options && !timed) {
-            throw invalidAction();
+            throw Errors.err("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
         }
         return new Wish(slot, verb, named ? request.toText(4) : "", timed ? timeoutMs(request, options + 1) : UNTIMED);
     }
@@ -256,10 +260,6 @@ final class SetSlotCommand implements AutoCloseable {
             throw Errors.err("timeout is negative");
         }
         return Math.min(timeoutMs, REPLICAS_MS_MAX);
-    }
-
-    private static CommandException invalidAction() {
-        return Errors.err("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
     }
 
     private OperatorRequest.SetSlot request(Wish wish) {
@@ -293,7 +293,7 @@ final class SetSlotCommand implements AutoCloseable {
         try {
             worker.execute(() -> answering.accept(mayLoseKeys ? open(wish) : carryOut(wish)));
         } catch (RejectedExecutionException _) {
-            answer(client, new Output.Answer(0, null, "ERR the server is shutting down"));
+            answer(client, GossipDriver.STOPPED);
         }
     }
 
@@ -341,7 +341,7 @@ final class SetSlotCommand implements AutoCloseable {
             return new Output.Answer(0, null, refusal.text());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            return new Output.Answer(0, null, "ERR the server is shutting down");
+            return GossipDriver.STOPPED;
         }
     }
 
@@ -393,7 +393,7 @@ final class SetSlotCommand implements AutoCloseable {
             return make(wish).join();
         } catch (RuntimeException stopped) {
             log.warning("SETSLOT was not carried out: " + stopped);
-            return new Output.Answer(0, null, "ERR the server is shutting down");
+            return GossipDriver.STOPPED;
         }
     }
 
