@@ -81,12 +81,12 @@ final class Claims {
         lost.add(claim);
         SlotSet left = claim.slots().and(state.myself.slots());
         if (!left.isEmpty()) {
-            open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false);
+            open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()));
         }
     }
 
-    private void open(OpenHandOver taken, boolean reclaiming) {
-        OpenClaim claim = new OpenClaim(state, messages, unresolved, taken, otherSide(taken.other()), reclaiming);
+    private void open(OpenHandOver taken) {
+        OpenClaim claim = new OpenClaim(state, messages, unresolved, taken, otherSide(taken.other()));
         open = claim;
         claim.begin();
     }
@@ -138,7 +138,7 @@ final class Claims {
 
     /** Claims the slots of a grant in the config epoch of this node. Also resumes that after a restart. */
     void openReclaim(OpenHandOver grant) {
-        open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch()), true);
+        open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch()));
     }
 
     private void onReclaimEnded(OpenClaim.Outcome outcome) {
@@ -220,7 +220,7 @@ final class Claims {
         state.notice("Claiming slots " + step.slots() + " in epoch " + step.epoch());
         pendingRequests.add(requestId);
         known.add(new SlotGrant(step.source(), step.job(), state.myself.id, step.epoch(), step.slots()));
-        open(new OpenHandOver(Stage.CLAIM, step.job(), step.slots(), step.source(), step.epoch()), false);
+        open(new OpenHandOver(Stage.CLAIM, step.job(), step.slots(), step.source(), step.epoch()));
     }
 
     /** Defers the reply until the open claim ends. Returns the reason for a refusal, or null. */

@@ -57,11 +57,10 @@ final class OpenClaim {
     private boolean secondRound;
 
     /**
+     * @param open has the stage RECLAIM if this node is the source, and reclaims the slots
      * @param counterpart the other side, which has the slots unless this claim succeeds
-     * @param reclaiming whether this node is the source, and reclaims the slots
      */
-    OpenClaim(ClusterState state, Messages messages, UnresolvedElections unresolved, OpenHandOver open, Node counterpart,
-            boolean reclaiming) {
+    OpenClaim(ClusterState state, Messages messages, UnresolvedElections unresolved, OpenHandOver open, Node counterpart) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
@@ -69,7 +68,7 @@ final class OpenClaim {
         this.slots = open.slots();
         this.epoch = open.epoch();
         this.counterpart = counterpart;
-        this.reclaiming = reclaiming;
+        this.reclaiming = open.stage() == OpenHandOver.Stage.RECLAIM;
         this.generation = state.out.nextGeneration();
     }
 

@@ -161,10 +161,6 @@ public final class Dataset {
         return claimFailed && !synced;
     }
 
-    private void select(int database) {
-        history.select(database);
-    }
-
     // ---- a change of the role; all locks are held ----
 
     /** Continues a history that is being read from the append-only file. The log keeps the part that it already has. */
@@ -189,7 +185,7 @@ public final class Dataset {
         }
         replay(point.id(), point.offset());
         history.inherit(point.ancestors());
-        select(point.database());
+        history.select(point.database());
         if (!replica) {
             history.lead(ids.from(point.offset(), behind ? ids.epochOf(point.id(), point.offset()) : ids.configEpoch()));
             begunAt = point;
@@ -208,7 +204,7 @@ public final class Dataset {
         if (file != null && history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
             unchanged = true;
             history.follow(ReplicationIds.of(file.id()).inheriting(history.ids().beforeRenaming().ancestors()));
-            select(file.database());
+            history.select(file.database());
         } else if (history.hasHistory()) {
             log.notice("Before turning into a replica, using my own master parameters to synthesize a cached master: I may"
                     + " be able to synchronize with the new master with just a partial transfer.");
@@ -404,7 +400,7 @@ public final class Dataset {
 
     private void follow(@Nullable ReplicationPoint point, SlotSet ownedSlots, Handshake.Step.FullSync place) {
         history.follow(idsOf(point, place), place.offset());
-        select(point == null ? 0 : point.database());
+        history.select(point == null ? 0 : point.database());
         synced = true;
         files.replaced();
         onSwap.forEach(told -> told.accept(ownedSlots));

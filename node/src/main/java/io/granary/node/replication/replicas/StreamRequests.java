@@ -1,7 +1,7 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.node.replication.ReplicationLog;
-import java.nio.charset.StandardCharsets;
+import io.granary.resp.RequestEncoder;
 
 /**
  * The requests that this node itself appends to the log for all replicas. They change no data: pings, questions for offsets, and
@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
  */
 final class StreamRequests {
 
-    private static final byte[] PING = ascii("*1\r\n$4\r\nPING\r\n");
-    private static final byte[] GETACK = ascii("*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n");
+    private static final byte[] PING = RequestEncoder.encode("PING");
+    private static final byte[] GETACK = RequestEncoder.encode("REPLCONF", "GETACK", "*");
 
     private final ReplicationLog history;
     private final Runnable wake;
@@ -22,10 +22,6 @@ final class StreamRequests {
     StreamRequests(ReplicationLog history, Runnable wake) {
         this.history = history;
         this.wake = wake;
-    }
-
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     /**
@@ -45,7 +41,7 @@ final class StreamRequests {
 
     /** Asks the replicas to acknowledge their offsets at once. Returns false if nothing may be appended now. */
     boolean askForAcknowledgements() {
-        return ask(GETACK, false);
+        return ask(false);
     }
 
     /**
@@ -54,7 +50,7 @@ final class StreamRequests {
      */
     synchronized void askLast() {
         if (askedOffset != history.offset()) {
-            ask(GETACK, true);
+            ask(true);
         }
     }
 
@@ -85,12 +81,12 @@ final class StreamRequests {
         return true;
     }
 
-    private boolean ask(byte[] question, boolean always) {
+    private boolean ask(boolean always) {
         synchronized (this) {
             if (held && !always) {
                 return false;
             }
-            askedOffset = append(question);
+            askedOffset = append(GETACK);
         }
         wake.run();
         return true;
