@@ -365,14 +365,6 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
         return true;
     }
 
-    /** As {@link #convertSome}, for the whole value. */
-    final void convert(long record, long hash) {
-        boolean complete = false;
-        while (!complete) {
-            complete = convertSome(record, hash);
-        }
-    }
-
     /** Follows the arrival of a whole tree under a key. This never fails. */
     final void treeArrived(long record, long hash) {
         Compression compression = database.compression;

@@ -3,7 +3,6 @@ package io.granary.slots.keyspace;
 import static io.granary.resp.Segments.getLong;
 
 import io.granary.slots.compression.Dictionaries;
-import io.granary.slots.compression.Dictionary;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.RemovedTrees;
@@ -42,7 +41,6 @@ public final class DetachedTable {
     private long flushedMs = NOT_KEPT;
     private long number;
     private long keptBytes;
-    private byte @Nullable [] dictionary;
 
     /** The sum of all values that were read only to bring them into the cache. It keeps the compiler from removing these reads. */
     @SuppressWarnings("UnusedVariable")
@@ -77,13 +75,6 @@ public final class DetachedTable {
         store = from;
         flushedMs = nowMs;
         number = order;
-        Dictionary ofSlot = from.dictionary();
-        dictionary = ofSlot == null ? null : ofSlot.content();
-    }
-
-    /** The {@linkplain Compression state} of the slot when these keys, which may come back, were flushed. */
-    public byte @Nullable [] dictionary() {
-        return dictionary;
     }
 
     /** The place of this table in the order of flushes. */

@@ -79,12 +79,7 @@ final class KeySample {
         return draw.keys();
     }
 
-    /** Takes the keys of random buckets. */
-    void takeRandom(long nowMs, RandomGenerator random) {
-        takeRandom(KEYS, nowMs, random);
-    }
-
-    /** As the other method, but takes no further bucket when it expects so many keys. */
+    /** Takes the keys of random buckets. Takes no further bucket when it expects {@code wanted} keys. */
     void takeRandom(int wanted, long nowMs, RandomGenerator random) {
         if (!draw.hasNext() || Math.abs(nowMs - drawnMs) >= DRAW_MS) {
             drawnMs = nowMs;

@@ -63,7 +63,7 @@ public final class Shadow {
 
     /**
      * Sets the {@linkplain Compression state} of some slots, which at first are not compressed. The keyspace adopts the states with the
-     * keys. Other threads may fill the slots meanwhile. Earlier keys keep their form until {@link #convert}, or the keyspace's walk.
+     * keys. Other threads may fill the slots meanwhile. Earlier keys keep their form until the keyspace's walk converts them.
      */
     public synchronized void compress(SlotSet slots, byte @Nullable [] content) {
         Dictionary dictionary = content == null ? null : keyspace.compression().acquire(content);
@@ -85,14 +85,6 @@ public final class Shadow {
             }
         }
         return false;
-    }
-
-    /** Brings all values to the states of their slots. No other thread may fill the shadow meanwhile. */
-    public void convert() {
-        forEach((store, record) -> store.convert(record, store.hash(record)));
-        while (databases[0].dictionaries.beginWalk() >= 0) {
-            databases[0].dictionaries.endWalk();
-        }
     }
 
     /** See {@link Compression#savedBytes}. */

@@ -212,12 +212,4 @@ public final class ByteTree extends BlockTree {
             done += count;
         }
     }
-
-    /**
-     * The address of a byte that the caller may overwrite. It is valid until the value changes. This needs no memory after
-     * {@link #own}.
-     */
-    public long addressToWrite(long position) {
-        return splice(addressOf(seek(position)), 0, 0);
-    }
 }

@@ -223,14 +223,6 @@ public final class KeyedTree extends BlockTree {
 
     // -- change
 
-    /** Stores bytes under a key, and replaces any old bytes. Returns whether the key is new. */
-    public boolean put(int first, int second, long ms, long sequence, MemorySegment bytes, long offset, int length) {
-        long entries = isAbsent() ? 0 : size();
-        long place = makeRoom(first, second, ms, sequence, length);
-        Segments.copy(bytes, offset, memory, place, length);
-        return size() > entries;
-    }
-
     /** Makes room for {@code length} bytes under a key, in place of any old bytes. Returns where the caller writes them. */
     public long makeRoom(int first, int second, long ms, long sequence, int length) {
         if (isAbsent()) {

@@ -277,7 +277,6 @@ class CompressedValuesTest {
         finishWork();
         assertThat(compression.savedBytes()).isZero();
         DetachedTable table = keyspace.flushed().take(5);
-        assertThat(table.dictionary()).isEqualTo(FIRST);
         compression.set(0, SECOND);
         locked(() -> {
             long flushed = table.first();
@@ -318,7 +317,7 @@ class CompressedValuesTest {
         MemorySegment value = Layouts.nativeCopy(bytes(VALUE));
         shadow.store(0, 0).putString(value, 0, 1, keyspace.hash(value, 0, 1), value, 0, VALUE.length(), Encoding.RAW.code, -1);
         shadow.compress(SlotSet.ALL, SECOND);
-        shadow.convert();
+        shadow.forEach((filled, record) -> assertThat(filled.convertSome(record, filled.hash(record))).isTrue());
         long saved = shadow.savedBytes();
 
         locked(() -> keyspace.replaceBy(shadow, 0));

@@ -2,6 +2,7 @@ package io.granary.slots.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Random;
 
@@ -66,8 +67,9 @@ final class ByteTreeModel extends TreeModel {
             tree.write(at, bytes(written), 0, written.length());
         } else {
             tree.own(at, written.length());
+            MemorySegment source = bytes(written);
             for (int i = 0; i < written.length(); i++) {
-                tree.memory().set(ValueLayout.JAVA_BYTE, tree.addressToWrite(at + i), (byte) written.charAt(i));
+                tree.write(at + i, source, i, 1);
             }
         }
         text.replace(at, at + written.length(), written);

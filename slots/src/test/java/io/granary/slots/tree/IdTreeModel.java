@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -64,7 +65,7 @@ final class IdTreeModel extends TreeModel {
         KeyedTree tree = this.tree.groups();
         if (dice < (growing ? 50 : 15)) {
             String bytes = dice == 0 ? "long".repeat(500) : value();
-            boolean isNew = tree.put(first, second, ms, SEQUENCE, bytes(bytes), 0, bytes.length());
+            boolean isNew = put(tree, first, second, ms, bytes);
             assertThat(groups.put(key, bytes) == null).isEqualTo(isNew);
         } else if (dice < 70) {
             boolean found = tree.find(first, second, ms, SEQUENCE);
@@ -179,8 +180,16 @@ final class IdTreeModel extends TreeModel {
             numberedLeaves.put(number, lastMs);
         }
         String bytes = numberedName(number).repeat(13);
-        assertThat(tree.groups().put(1, 2, number, SEQUENCE, bytes(bytes), 0, bytes.length())).isTrue();
+        assertThat(put(tree.groups(), 1, 2, number, bytes)).isTrue();
         groups.put(key(1, 2, number, SEQUENCE), bytes);
+    }
+
+    /** Stores a text under a key, and replaces any old text. Returns whether the key is new. */
+    private boolean put(KeyedTree into, int first, int second, long ms, String text) {
+        long entries = into.isAbsent() ? 0 : into.size();
+        long place = into.makeRoom(first, second, ms, SEQUENCE, text.length());
+        MemorySegment.copy(bytes(text), 0, into.memory(), place, text.length());
+        return into.size() > entries;
     }
 
     @Override
