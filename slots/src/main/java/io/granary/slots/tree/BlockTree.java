@@ -68,6 +68,11 @@ public abstract class BlockTree extends TreeNodes {
         }
     }
 
+    /** The memory that contains the leaves. */
+    public final MemorySegment memory() {
+        return memory;
+    }
+
     static int used(MemorySegment memory, long leaf) {
         return getInt(memory, leaf + USED);
     }

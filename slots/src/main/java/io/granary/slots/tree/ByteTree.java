@@ -24,16 +24,6 @@ public final class ByteTree extends BlockTree {
 
     // -- reading
 
-    /** Gives access to a value as it was at the cut of a snapshot, until the snapshot passes its first leaf. */
-    void open(CutNote note) {
-        head.at(note.head().offset());
-    }
-
-    /** The memory that contains the leaves. */
-    public MemorySegment memory() {
-        return memory;
-    }
-
     /** Finds the leaf with a position, which must be below {@link #size}. Returns the position of the first byte of this leaf. */
     public long find(long position) {
         return position - seek(position);

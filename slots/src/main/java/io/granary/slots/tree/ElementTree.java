@@ -51,11 +51,6 @@ public final class ElementTree extends BlockTree implements Elements {
 
     // -- reading
 
-    @Override
-    public MemorySegment memory() {
-        return memory;
-    }
-
     public NameOrder names() {
         return names;
     }

@@ -115,9 +115,7 @@ abstract class ExpiringTree extends HashedTree {
             if (index < 0) {
                 return false;
             }
-            nodes[height] = leaf;
-            taken[height] = index;
-            leaf = Node.child(memory, entry(height));
+            stepDown(height, index);
         }
         return true;
     }

@@ -9,7 +9,6 @@ import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
-import java.lang.foreign.MemorySegment;
 
 /**
  * The entries of a large stream, in the order of their IDs.
@@ -69,9 +68,9 @@ public final class IdTree extends SequenceTree {
         groups.open(below, head.below());
     }
 
-    /** Gives access to the value as it was at the cut of a snapshot. */
+    @Override
     void open(CutNote note) {
-        head.at(note.head().offset());
+        super.open(note);
         groups.head.at(head.below() == 0 ? 0 : note.below().offset());
     }
 
@@ -144,9 +143,7 @@ public final class IdTree extends SequenceTree {
                     high = middle - 1;
                 }
             }
-            nodes[level] = leaf;
-            taken[level] = low;
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, low);
         }
         // The key of a leaf may be lower than its master ID, because leaves before it were removed.
         if (hasLeaf() && compare(leaf + LEAF_HEADER_BYTES, ms, sequence) > 0) {
@@ -177,13 +174,7 @@ public final class IdTree extends SequenceTree {
 
     /** Finds the last leaf. */
     public void seekLast() {
-        height = head.height();
-        leaf = head.root();
-        for (int level = 0; level < height; level++) {
-            nodes[level] = leaf;
-            taken[level] = Node.children(memory, leaf) - 1;
-            leaf = Node.child(memory, entry(level));
-        }
+        seekLastLeaf();
     }
 
     /** Moves to the next leaf; returns false after the last one. */
@@ -226,11 +217,6 @@ public final class IdTree extends SequenceTree {
         if (isOwned(leaf)) {
             setInt(memory, leaf + LEAF_HEADER_BYTES + MARK, number);
         }
-    }
-
-    /** The memory that contains the elements. */
-    public MemorySegment memory() {
-        return memory;
     }
 
     /** The first element of the listpack. It may be in a {@linkplain Views view}, unless the leaf was just changed. */

@@ -41,11 +41,6 @@ public final class IndexTree extends BlockTree {
         return made;
     }
 
-    /** Gives access to a value as it was at the cut of a snapshot. Its elements can be read until the snapshot passes the first leaf. */
-    void open(CutNote note) {
-        head.at(note.head().offset());
-    }
-
     /** A number that the caller keeps beside the elements. It is 0 at first. */
     public static long note(ValueHead value) {
         return value.number(NOTE);
@@ -131,9 +126,7 @@ public final class IndexTree extends BlockTree {
                     high = middle - 1;
                 }
             }
-            nodes[level] = leaf;
-            taken[level] = low;
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, low);
         }
     }
 

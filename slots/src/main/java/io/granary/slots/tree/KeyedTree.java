@@ -165,9 +165,7 @@ public final class KeyedTree extends BlockTree {
                     high = middle - 1;
                 }
             }
-            nodes[level] = leaf;
-            taken[level] = low;
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, low);
         }
     }
 
@@ -206,11 +204,6 @@ public final class KeyedTree extends BlockTree {
 
     public long sequence() {
         return KeyedEntry.sequence(memory, at, KeyedEntry.sizes(memory, at));
-    }
-
-    /** The memory that contains the entry's bytes. */
-    public MemorySegment memory() {
-        return memory;
     }
 
     public long offset() {

@@ -98,9 +98,7 @@ public final class NameOrder extends BlockTree {
                     high = middle - 1;
                 }
             }
-            nodes[level] = leaf;
-            taken[level] = low;
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, low);
         }
         return seekInLeaf(name, offset, length);
     }

@@ -69,11 +69,6 @@ public final class PlaceTree extends SequenceTree {
 
     // -- reading
 
-    /** The memory that contains the elements. */
-    public MemorySegment memory() {
-        return memory;
-    }
-
     /** The distance from the current leaf to its view; 0 if it is plain. */
     private long shift() {
         return readable(leaf) - leaf;
@@ -259,7 +254,7 @@ public final class PlaceTree extends SequenceTree {
         boolean before = at != leafEnd();
         int used = Math.toIntExact(LEAF_HEADER_BYTES + size);
         int room = Math.min(leafBytesMax, SAFE_LIMIT_BYTES);
-        boolean roomy = isLong() && isOuterLeaf(before) && size * ROOMY_LEAF_ELEMENTS_MIN <= room;
+        boolean roomy = isLong() && (before ? isFirstLeaf() : isLastLeaf()) && size * ROOMY_LEAF_ELEMENTS_MIN <= room;
         trimLeaf();
         makeRoom();
         long made = roomy ? allocate(room) : allocateLeaf(used);
@@ -278,19 +273,9 @@ public final class PlaceTree extends SequenceTree {
         return head.bytes() >= ROOMY_LIST_BYTES_MIN;
     }
 
-    /** Whether the current leaf is the first one, or the last one. */
-    private boolean isOuterLeaf(boolean first) {
-        for (int level = 0; level < height; level++) {
-            if (taken[level] != (first ? 0 : children(level) - 1)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     @Override
     boolean fitsSameCell(int used, int newUsed) {
-        if (isLong() && (isOuterLeaf(true) || isOuterLeaf(false))) {
+        if (isLong() && (isFirstLeaf() || isLastLeaf())) {
             long capacity = heap.capacity(leaf);
             if (capacity <= SAFE_LIMIT_BYTES) {
                 return newUsed < capacity;

@@ -62,18 +62,12 @@ abstract class ScoreOrder extends CountedScores {
         return low;
     }
 
-    private void take(int level, long node, int child) {
-        nodes[level] = node;
-        taken[level] = child;
-    }
-
     /** Finds the first entry with at least this score, or with a higher one if {@code higher}. */
     final void seekScore(double score, boolean higher) {
         height = head.height();
         leaf = head.root();
         for (int level = 0; level < height; level++) {
-            take(level, leaf, Math.max(0, keysBelow(leaf, score, higher) - 1));
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, Math.max(0, keysBelow(leaf, score, higher) - 1));
         }
         index = scoresBelow(score, higher);
     }
@@ -104,8 +98,7 @@ abstract class ScoreOrder extends CountedScores {
         height = head.height();
         leaf = head.root();
         for (int level = 0; level < height; level++) {
-            take(level, leaf, child(level, leaf, score, member, offset, length));
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, child(level, leaf, score, member, offset, length));
         }
         touchLeaf();
     }

@@ -225,9 +225,7 @@ public abstract class SequenceTree extends BlockTree {
         }
         leaf = head.root();
         for (int level = 0; level < height; level++) {
-            nodes[level] = leaf;
-            taken[level] = path[level];
-            leaf = Node.child(memory, entry(level));
+            stepDown(level, path[level]);
         }
     }
 

@@ -82,6 +82,11 @@ abstract class TreePath {
         this.head.at(head);
     }
 
+    /** Gives access to a value as it was at the cut of a snapshot, until the snapshot passes its first leaf. */
+    void open(CutNote note) {
+        head.at(note.head().offset());
+    }
+
     /** The head of the selected value. */
     public final ValueHead head() {
         return head;
@@ -226,6 +231,13 @@ abstract class TreePath {
             cell = Node.child(memory, entry(level));
         }
         leaf = cell;
+    }
+
+    /** One step of a search from the root: {@link #leaf} is still the node at this level, and moves to one of its children. */
+    final void stepDown(int level, int child) {
+        nodes[level] = leaf;
+        taken[level] = child;
+        leaf = Node.child(memory, entry(level));
     }
 
     /** Moves the path to the next leaf; returns false after the last one. */

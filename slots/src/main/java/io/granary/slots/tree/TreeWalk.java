@@ -14,8 +14,6 @@ import java.lang.foreign.MemorySegment;
  */
 public final class TreeWalk {
 
-    private static final int HEIGHT_MAX = 16;
-
     /** The cost of passing a cell, in bytes. */
     private static final int CELL_COST_BYTES = 32;
 
@@ -26,9 +24,9 @@ public final class TreeWalk {
     private final CellList read = new CellList();
 
     /** The inner nodes above the next leaf, and the number of children of each node that were read. */
-    private final long[] nodes = new long[HEIGHT_MAX];
+    private final long[] nodes = new long[TreePath.HEIGHT_MAX];
 
-    private final int[] next = new int[HEIGHT_MAX];
+    private final int[] next = new int[TreePath.HEIGHT_MAX];
     private TreeKind kind = TreeKind.SET;
     private int height;
     private long root;

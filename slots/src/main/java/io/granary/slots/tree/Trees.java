@@ -37,12 +37,8 @@ public final class Trees {
      */
     public void open(CutNote note) {
         TreeKind kind = TreeKind.of(note.head().kind());
-        if (kind.isTreeBelowRead()) {
-            stream().open(note);
-        } else if (kind == TreeKind.INDEXED) {
-            indexed().open(note);
-        } else if (kind == TreeKind.BYTES) {
-            bytes().open(note);
+        if (kind.isTreeBelowRead() || kind == TreeKind.INDEXED || kind == TreeKind.BYTES) {
+            of(kind).open(note);
         }
     }
 
