@@ -30,30 +30,15 @@ final class FreeRuns {
 
     void add(int page) {
         int bin = bin(table.pages(page));
-        int next = first[bin];
-        table.next(page, next);
-        table.previous(page, 0);
-        if (next != 0) {
-            table.previous(next, page);
-        }
-        first[bin] = page;
+        table.link(first, bin, page);
         occupied[bin >> 6] |= 1L << bin;
     }
 
     void remove(int page) {
-        int next = table.next(page);
-        int previous = table.previous(page);
-        if (next != 0) {
-            table.previous(next, previous);
-        }
-        if (previous != 0) {
-            table.next(previous, next);
-        } else {
-            int bin = bin(table.pages(page));
-            first[bin] = next;
-            if (next == 0) {
-                occupied[bin >> 6] &= ~(1L << bin);
-            }
+        int bin = bin(table.pages(page));
+        table.unlink(first, bin, page);
+        if (first[bin] == 0) {
+            occupied[bin >> 6] &= ~(1L << bin);
         }
     }
 

@@ -159,7 +159,7 @@ public final class Heap {
             int used = table.used(slab) + 1;
             table.used(slab, used);
             if (used == SizeClasses.slabCells(sizeClass)) {
-                unlink(slab, sizeClass);
+                table.unlink(lists, sizeClass, slab);
             }
             use(size);
             return cell;
@@ -180,31 +180,8 @@ public final class Heap {
         table.freed(slab, 0);
         table.owner(slab, number);
         heldBytes += SizeClasses.slabBytes(sizeClass);
-        link(slab, sizeClass);
+        table.link(lists, sizeClass, slab);
         return slab;
-    }
-
-    private void link(int slab, int list) {
-        int next = lists[list];
-        table.next(slab, next);
-        table.previous(slab, 0);
-        if (next != 0) {
-            table.previous(next, slab);
-        }
-        lists[list] = slab;
-    }
-
-    private void unlink(int slab, int list) {
-        int next = table.next(slab);
-        int previous = table.previous(slab);
-        if (next != 0) {
-            table.previous(next, previous);
-        }
-        if (previous != 0) {
-            table.next(previous, next);
-        } else {
-            lists[list] = next;
-        }
     }
 
     /** The number of bytes that the allocation at an offset can hold. */
@@ -280,7 +257,7 @@ public final class Heap {
             table.used(slab, used - 1);
             use(-size);
             if (used == SizeClasses.slabCells(sizeClass)) {
-                link(slab, sizeClass);
+                table.link(lists, sizeClass, slab);
             }
             empty = used == 1;
             if (empty) {
@@ -295,7 +272,7 @@ public final class Heap {
     }
 
     private void giveUp(int slab, int sizeClass) {
-        unlink(slab, table.isClosed(slab) ? CLOSED + sizeClass : sizeClass);
+        table.unlink(lists, table.isClosed(slab) ? CLOSED + sizeClass : sizeClass, slab);
         table.closed(slab, false);
         table.owner(slab, 0);
         heldBytes -= SizeClasses.slabBytes(sizeClass);
@@ -316,8 +293,8 @@ public final class Heap {
                     || table.used(page) == SizeClasses.slabCells(sizeClass)) {
                 return false;
             }
-            unlink(page, sizeClass);
-            link(page, CLOSED + sizeClass);
+            table.unlink(lists, sizeClass, page);
+            table.link(lists, CLOSED + sizeClass, page);
             table.closed(page, true);
             return true;
         } finally {
@@ -338,8 +315,8 @@ public final class Heap {
     /** Opens the slab of a class that was closed last, and returns it. */
     private int open(int sizeClass) {
         int slab = lists[CLOSED + sizeClass];
-        unlink(slab, CLOSED + sizeClass);
-        link(slab, sizeClass);
+        table.unlink(lists, CLOSED + sizeClass, slab);
+        table.link(lists, sizeClass, slab);
         table.closed(slab, false);
         return slab;
     }

@@ -160,15 +160,28 @@ final class PageTable {
         return get(page, NEXT);
     }
 
-    void next(int page, int next) {
+    /** Puts a run at the beginning of a linked list. {@code lists} has the first page of each list, or 0 if the list is empty. */
+    void link(int[] lists, int list, int page) {
+        int next = lists[list];
         set(page, NEXT, next);
+        set(page, PREVIOUS, 0);
+        if (next != 0) {
+            set(next, PREVIOUS, page);
+        }
+        lists[list] = page;
     }
 
-    int previous(int page) {
-        return get(page, PREVIOUS);
-    }
-
-    void previous(int page, int previous) {
-        set(page, PREVIOUS, previous);
+    /** Removes a run from the linked list that contains it. */
+    void unlink(int[] lists, int list, int page) {
+        int next = next(page);
+        int previous = get(page, PREVIOUS);
+        if (next != 0) {
+            set(next, PREVIOUS, previous);
+        }
+        if (previous != 0) {
+            set(previous, NEXT, next);
+        } else {
+            lists[list] = next;
+        }
     }
 }
