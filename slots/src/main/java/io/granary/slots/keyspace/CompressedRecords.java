@@ -192,8 +192,8 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
         dictionaries().release(dictionaries().numberOf(frame(record)));
     }
 
-    /** Moves a record to a cell that already contains its value in another form. */
-    private void replace(long record, long hash, long cell, long valueLength, boolean expiryRoom) {
+    /** Moves a record to a cell that already contains its new value, or its value in another form. */
+    final void replace(long record, long hash, long cell, long valueLength, boolean expiryRoom) {
         long header = header(record);
         RecordLayout.writeHead(memory, cell, RecordLayout.mark(header), RecordLayout.group(header), RecordLayout.kind(header),
                 RecordLayout.clock(header), keyLength(record), valueLength, expiryRoom, expiry(record));

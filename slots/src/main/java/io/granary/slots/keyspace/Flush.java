@@ -25,32 +25,25 @@ final class Flush {
     }
 
     /**
-     * Flushes a database. Returns the number of keys removed.
+     * Flushes a database, or all databases of its server. Returns the number of keys removed.
      *
      * @param nowMs if the keys may come back; else {@link DetachedTable#NOT_KEPT}
      */
-    long run(int database, long nowMs) {
-        long removed = removeKeys(database, false, nowMs);
-        listeners.forEach(told -> told.accept(database));
-        freeSomeUnlocked(database);
-        return removed;
-    }
-
-    /** Flushes all databases of the server that a database belongs to. Returns the number of keys removed. */
-    long runAll(int database, long nowMs) {
-        long removed = removeKeys(database, true, nowMs);
-        int server = keyspace.numbers().standaloneServer(database);
-        int flushed = server < 0 ? Keyspace.ALL : StandaloneDatabases.allOfServer(server);
+    long run(int database, boolean all, long nowMs) {
+        long removed = removeKeys(database, all, nowMs);
+        int flushed = all ? allOfServer(database) : database;
         listeners.forEach(told -> told.accept(flushed));
-        freeSomeUnlocked(database);
-        return removed;
-    }
-
-    /** If the caller holds locks, the memory is freed later, so that other threads do not wait for it. */
-    private void freeSomeUnlocked(int database) {
+        // If the caller holds locks, the memory is freed later, so that other threads do not wait for it.
         if (!keyspace.lock(keyspace.numbers().homeSlot(database)).heldByCurrentThread()) {
             freeSome();
         }
+        return removed;
+    }
+
+    /** The number that tells the listeners about a flush of all databases of this database's server. */
+    private int allOfServer(int database) {
+        int server = keyspace.numbers().standaloneServer(database);
+        return server < 0 ? Keyspace.ALL : StandaloneDatabases.allOfServer(server);
     }
 
     /**

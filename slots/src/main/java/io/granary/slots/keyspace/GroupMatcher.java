@@ -1,8 +1,5 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.resp.Segments.getByte;
-import static io.granary.resp.Segments.getLong;
-
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +39,7 @@ final class GroupMatcher {
             byte[] prefix = texts.get(i).getBytes(StandardCharsets.ISO_8859_1);
             lengths[i] = prefix.length;
             prefixes[i] = Layouts.nativeCopy(prefix);
-            words[i] = firstWord(prefixes[i], 0, prefix.length);
+            words[i] = Layouts.word(prefixes[i], 0);
             masks[i] = prefix.length >= Long.BYTES ? -1 : (1L << (prefix.length * Byte.SIZE)) - 1;
             databases[i] = groups.get(owners.get(i)).database();
             numbers[i] = groupNumbers[owners.get(i)];
@@ -51,7 +48,8 @@ final class GroupMatcher {
 
     /** The number of the key's group; {@code otherwise} if the key belongs to none. */
     int of(int database, MemorySegment key, long offset, int length, int otherwise) {
-        long word = length >= Long.BYTES ? getLong(key, offset) : firstWord(key, offset, length);
+        // The word may have bytes after the key. They do not count, because a longer prefix never matches.
+        long word = Layouts.word(key, offset);
         for (int i = 0; i < words.length; i++) {
             if ((word & masks[i]) == words[i] && length >= lengths[i]
                     && (databases[i] < 0 || databases[i] == database)
@@ -60,14 +58,5 @@ final class GroupMatcher {
             }
         }
         return otherwise;
-    }
-
-    /** The first eight bytes as a number. Missing bytes are zeros. */
-    private static long firstWord(MemorySegment bytes, long offset, int length) {
-        long word = 0;
-        for (int i = Math.min(length, Long.BYTES) - 1; i >= 0; i--) {
-            word = word << Byte.SIZE | (getByte(bytes, offset + i) & 0xFF);
-        }
-        return word;
     }
 }

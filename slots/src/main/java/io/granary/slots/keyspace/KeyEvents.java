@@ -1,6 +1,8 @@
 package io.granary.slots.keyspace;
 
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,31 +38,22 @@ public final class KeyEvents {
     };
 
     private volatile KeyEventListener[] listeners = {};
-    private boolean clientsWantFields;
     private volatile boolean followed;
     private volatile boolean fieldsWanted;
 
     KeyEvents() {}
 
     public synchronized void add(KeyEventListener listener) {
-        KeyEventListener[] more = new KeyEventListener[listeners.length + 1];
-        System.arraycopy(listeners, 0, more, 0, listeners.length);
+        KeyEventListener[] more = Arrays.copyOf(listeners, listeners.length + 1);
         more[listeners.length] = listener;
         listeners = more;
     }
 
     /** Removes a listener. Another thread may still be calling it. */
     public synchronized void remove(KeyEventListener listener) {
-        int index = 0;
-        while (index < listeners.length && listeners[index] != listener) {
-            index++;
-        }
-        if (index < listeners.length) {
-            KeyEventListener[] fewer = new KeyEventListener[listeners.length - 1];
-            System.arraycopy(listeners, 0, fewer, 0, index);
-            System.arraycopy(listeners, index + 1, fewer, index, fewer.length - index);
-            listeners = fewer;
-        }
+        List<KeyEventListener> fewer = new ArrayList<>(List.of(listeners));
+        fewer.remove(listener);
+        listeners = fewer.toArray(KeyEventListener[]::new);
     }
 
     /** Whether there are any listeners. Without listeners, an event costs no more than this check. */
@@ -87,8 +80,7 @@ public final class KeyEvents {
 
     /** Sets whether clients want the names of changed fields. Followers always get them. */
     public synchronized void wantFields(boolean on) {
-        clientsWantFields = on;
-        fieldsWanted = clientsWantFields || followed;
+        fieldsWanted = on || followed;
     }
 
     /** Whether the fields of hashes are reported, too. This costs a copy of the name of each changed field. */

@@ -529,18 +529,17 @@ public final class Keyspace implements AutoCloseable {
      * memory may become free only with later calls of {@link #reclaim}.
      */
     public long flush(int database) {
-        return flush.run(database, DetachedTable.NOT_KEPT);
+        return flush.run(database, false, DetachedTable.NOT_KEPT);
     }
 
     /** As {@link #flush}, for all databases of the server that a database belongs to. */
     public long flushServer(int database) {
-        return flush.runAll(database, DetachedTable.NOT_KEPT);
+        return flush.run(database, true, DetachedTable.NOT_KEPT);
     }
 
     /** As {@link #flush} and {@link #flushServer}, for a user who may want the keys back. */
     public long flushForUser(int database, boolean all, long nowMs) {
-        long keptSince = flushed().areWanted() ? nowMs : DetachedTable.NOT_KEPT;
-        return all ? flush.runAll(database, keptSince) : flush.run(database, keptSince);
+        return flush.run(database, all, flushed().areWanted() ? nowMs : DetachedTable.NOT_KEPT);
     }
 
     /**

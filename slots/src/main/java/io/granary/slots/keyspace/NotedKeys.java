@@ -51,23 +51,20 @@ public final class NotedKeys {
         }
     }
 
-    private void forgetAllTerms() {
-        if (anyTerms) {
-            store.database.terms.removeSlot(store.slot());
-            anyTerms = false;
-        }
-    }
-
     private void forgetDamage(long hash) {
         if (anyDamaged) {
             store.database.damaged.remove(hash);
         }
     }
 
-    private void forgetAllDamage() {
+    private void forgetAllDamageAndTerms() {
         if (anyDamaged) {
             store.database.damaged.removeSlot(store.slot());
             anyDamaged = false;
+        }
+        if (anyTerms) {
+            store.database.terms.removeSlot(store.slot());
+            anyTerms = false;
         }
     }
 
@@ -228,8 +225,7 @@ public final class NotedKeys {
 
     /** Hands over all notes, because a snapshot still needs them after a flush. The caller has to {@link #clear} them. */
     NotedKeys detach() {
-        forgetAllDamage();
-        forgetAllTerms();
+        forgetAllDamageAndTerms();
         NotedKeys detached = new NotedKeys(store);
         detached.blessed = blessed;
         detached.limits = limits;
@@ -241,8 +237,7 @@ public final class NotedKeys {
 
     /** The store is empty. */
     void clear() {
-        forgetAllDamage();
-        forgetAllTerms();
+        forgetAllDamageAndTerms();
         if (blessed != null) {
             blessed.clear();
             countBlessed();

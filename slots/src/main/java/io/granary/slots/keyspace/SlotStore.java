@@ -130,18 +130,8 @@ public final class SlotStore extends WritableRecords {
         discard(later, DetachedTable.NOT_KEPT);
     }
 
+    /** Empties the store. Its table goes to {@code later}, unless a snapshot still has to read it. */
     private void discard(Reclaimer later, long nowMs) {
-        DetachedTable detached = empty(nowMs);
-        if (detached != null) {
-            later.add(detached);
-        }
-    }
-
-    /**
-     * Empties the store. Returns the detached table, which the caller has to free. Returns null if there is none, or if a
-     * snapshot still has to read it.
-     */
-    private @Nullable DetachedTable empty(long nowMs) {
         SnapshotPart part = database.snapshot;
         SnapshotPart reader = part != null && marks.areWantedBy(part) ? part : null;
         database.stats.flushed(size());
@@ -160,10 +150,12 @@ public final class SlotStore extends WritableRecords {
         }
         if (detached != null && reader != null) {
             reader.walk().flushed(reader, this, notes.detach(), detached);
-            return null;
+            return;
         }
         notes.clear();
-        return detached;
+        if (detached != null) {
+            later.add(detached);
+        }
     }
 
     // -- snapshots

@@ -323,14 +323,8 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
      * the old key.
      */
     public long adopt(long record, long hash, SlotStore from, long source, long sourceHash) {
-        long header = header(record);
         from.unlink(from.table.place(source, sourceHash), source, sourceHash);
-        RecordLayout.writeHead(memory, source, RecordLayout.mark(header), RecordLayout.group(header), RecordLayout.kind(header),
-                RecordLayout.clock(header), keyLength(record), valueLength(source), true, expiry(record));
-        Segments.copy(memory, keyOffset(record), memory, keyOffset(source), keyLength(record));
-        table.repoint(table.place(record, hash), source);
-        addBytes(heap.capacity(source) - heap.capacity(record), RecordLayout.group(header));
-        heap.free(record);
+        replace(record, hash, source, valueLength(source), true);
         from.table.settleAfterRemoval();
         noteOpen(source, hash);
         return source;
