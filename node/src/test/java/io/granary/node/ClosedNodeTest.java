@@ -29,6 +29,7 @@ class ClosedNodeTest {
 
     /** Scripts have a dispatcher of their own, which also serves blocked clients. */
     @Test
+    @Tag("system")
     void returnsTheBuffersOfRepliesToBlockedClients() {
         TestNode node = TestNode.start();
         PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.node().allocator();

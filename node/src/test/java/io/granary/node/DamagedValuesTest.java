@@ -120,6 +120,7 @@ class DamagedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void aSearchNamesTheKeyAndAnIndexLeavesItOut() {
         try (TestNode node = start(); Connection client = node.connect()) {
             ask(client, "FT.CREATE early ON JSON SCHEMA $.a AS a NUMERIC");

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Elections in a shard whose primary waits for a majority before it acknowledges writes. The subject is one of its replicas. */
@@ -266,6 +267,7 @@ final class CompletenessCheckTest {
 
     /** It may come back with more data in its files. */
     @Test
+    @Tag("system")
     void aReplicaWhoseHostRefusesConnectionsMayHaveMore() {
         isAloneWithAPrimaryThatIsBehind();
         keepsAsking(true, 40);

@@ -20,6 +20,7 @@ import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,6 +62,7 @@ final class StepDownTest {
 
     /** The replica last hears that its primary is back after a crash, with as much data as the replica has. */
     @Test
+    @Tag("system")
     void aPrimaryThatFallsSilentWhileItIsBehindIsReplaced() {
         Neighbourhood hood = new Neighbourhood();
         Machine crashed = hood.cluster(3).getFirst();

@@ -15,6 +15,7 @@ import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,6 +70,7 @@ final class ClusterHealthTest {
     }
 
     @Test
+    @Tag("system")
     void whoComesBackFromAMinorityServesOnceAMajorityDidNotObject() {
         List<Machine> members = neighbourhood.cluster(5);
         Machine alone = members.get(0);

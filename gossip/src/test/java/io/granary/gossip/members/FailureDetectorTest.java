@@ -16,6 +16,7 @@ import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -144,6 +145,7 @@ final class FailureDetectorTest {
     }
 
     @Test
+    @Tag("system")
     void reportsAreCountedForOperators() {
         List<Machine> members = neighbourhood.cluster(5);
         Machine gone = members.get(4);

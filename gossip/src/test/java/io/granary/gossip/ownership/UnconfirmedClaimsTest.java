@@ -95,6 +95,7 @@ final class UnconfirmedClaimsTest {
 
     /** The target's process ends before any other node has received its claim. */
     @Test
+    @Tag("system")
     void aSlotThatHasJustComeKeepsItsKeysOverARestart() {
         hood.isolate(target);
         close(target);
@@ -111,6 +112,7 @@ final class UnconfirmedClaimsTest {
 
     /** The source's successor claims all slots at once, in an epoch that differs from the target's. */
     @Test
+    @Tag("system")
     void aSlotThatIsTakenBackAmongManyOthersKeepsItsKeys() {
         hood.isolate(target);
         close(target);
@@ -197,6 +199,7 @@ final class UnconfirmedClaimsTest {
 
     /** The source has not received the target's claim, and takes a new epoch meanwhile. */
     @Test
+    @Tag("system")
     void aSourceWithANewerEpochGetsTheSlotBackWithoutItsKeys() {
         hood.isolate(target);
         close(target);

@@ -163,6 +163,7 @@ final class ExclusionSimulationTest {
 
     /** The writes with one copy are lost with that copy. The replica has all earlier ones. */
     @Test
+    @Tag("system")
     void anExcludedReplicaReplacesAPrimaryThatHasLostItsData() {
         start(1, 1);
         SimulatedNode replica = exclude(member(0, 1));

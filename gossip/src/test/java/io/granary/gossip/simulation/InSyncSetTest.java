@@ -7,6 +7,7 @@ import io.granary.gossip.InSyncState;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.StoredRecords;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules of stored in-sync sets that need several nodes. The invariant fails if a primary lacks an acknowledged write. */
@@ -64,6 +65,7 @@ final class InSyncSetTest extends OnQuorumCluster {
 
     /** The dead replica may have entries of the old term that the others lack. */
     @Test
+    @Tag("system")
     void aRestartedPrimaryWritesInANewTerm() {
         startThreeMembers();
         long term = primary.replication().term();
@@ -152,6 +154,7 @@ final class InSyncSetTest extends OnQuorumCluster {
 
     /** Otherwise its log would outrank all writes that the old primary acknowledges from then on. */
     @Test
+    @Tag("system")
     void aWinnerThatForgetsItsElectionEndsTheTermOfItsPrimary() {
         startThreeMembers();
         replica.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED), _ -> { });

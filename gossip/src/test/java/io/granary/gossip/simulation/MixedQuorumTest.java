@@ -6,6 +6,7 @@ import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The write quorum beside Redis and release 0.6. The invariant fails if a primary lacks an acknowledged write. */
@@ -47,6 +48,7 @@ final class MixedQuorumTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void redisVotersElectNoExcludedReplica() {
         startWithRedisVoters();
         excludeTheReplica();
@@ -57,6 +59,7 @@ final class MixedQuorumTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void redisVotersElectAnExcludedReplicaThatHasCaughtUp() {
         startWithRedisVoters();
         excludeTheReplica();
@@ -105,6 +108,7 @@ final class MixedQuorumTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void writesContinueWhileThePreviousReleaseVoidsEachTerm() {
         startWithRedisVoters();
         replica.appearAs(Server.PREVIOUS_RELEASE);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.OperatorRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node starts from an older copy of its nodes file, and the other nodes tell it what it has forgotten. */
@@ -23,6 +24,7 @@ final class RecallTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void aTargetGetsItsFirstSlotBack() {
         start(3);
         SimulatedNode target = joinUnheard();
@@ -41,6 +43,7 @@ final class RecallTest extends OnQuorumCluster {
 
     /** The only voter that the source reaches at first has missed the move. */
     @Test
+    @Tag("system")
     void aSourceAcceptsNoWriteToASlotThatItHasGivenAway() {
         start(3);
         SimulatedNode source = node(2);
@@ -72,6 +75,7 @@ final class RecallTest extends OnQuorumCluster {
 
     /** Only the third voter remembers the exclusion, and the replica does not reach it. */
     @Test
+    @Tag("system")
     void aVoterElectsNoReplicaWhoseExclusionItHasForgotten() {
         start(5);
         byte[] file = node(2).disk().content();

@@ -39,6 +39,7 @@ final class StoredDecisionTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void votersWithFullDisksGoOnPledgingToAPrimaryThatTheyHaveStored() {
         start(3);
         for (SimulatedNode voter : nodes(2, 3)) {

@@ -104,6 +104,7 @@ class BloomFilterTest {
         "0000000000000000010000000400000002000000080000000000000040000000000000000000000000000000000000000000c03f42a2e08bf54f11400400"
                 + "0000010000000000000003 | 100 | b8bf71d03767ae36a4f25a8324865ad1"
     })
+    @Tag("system")
     void filtersOfOldVersionsGrowAsInRedis(String header, int items, String digest) throws NoSuchAlgorithmException {
         ask(List.of(ascii("BF.LOADCHUNK"), ascii("k"), ascii("1"), HexFormat.of().parseHex(header)));
         addNumbered(items);

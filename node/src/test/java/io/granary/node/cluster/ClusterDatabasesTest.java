@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -175,6 +176,7 @@ class ClusterDatabasesTest {
     /** redis-cli asks for the keys of database 0 until there are none. It names the target as its user does. */
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "localhost"})
+    @Tag("system")
     void aToolThatKnowsOneDatabaseMovesTheKeysOfAll(String host) {
         try (EmbeddedCluster two = EmbeddedCluster.start(2, "--cluster-databases", "4");
                 Connection source = Connection.raw(two.node(0).port()); Connection target = Connection.raw(two.node(1).port())) {

@@ -131,6 +131,7 @@ final class GossipDriverTest {
     }
 
     @Test
+    @Tag("system")
     void aDamagedFileIsReplacedByItsCopy() throws IOException {
         NodeId id;
         try (BusNode node = start("one")) {

@@ -155,6 +155,7 @@ final class LostSourceTest {
 
     /** The first node needs a greater epoch to take slots from the last one, and a majority has to permit it. */
     @Simulated
+    @Tag("system")
     void slotsCanBeImportedAfterAnImportWithoutAMajority() throws IOException {
         String slot = "16000";
         String refused = "b".repeat(40);

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NodePortsTest {
@@ -40,6 +41,7 @@ class NodePortsTest {
 
     /** So a node that is started again finds its port free, and no client reaches a stranger there. */
     @Test
+    @Tag("system")
     void noPortIsGivenToTwoJvms() throws IOException {
         Process one = startOther();
         Process other = startOther();

@@ -45,6 +45,7 @@ final class ReplicaInClusterTest {
     }
 
     @Test
+    @Tag("system")
     void readsAreAnsweredFromReadonlyToReadwrite() {
         assertThatThrownBy(() -> replica.get("{06S}")).isInstanceOf(JedisMovedDataException.class);
         assertThat(replica.readonly()).isEqualTo("OK");
@@ -86,6 +87,7 @@ final class ReplicaInClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aResetMayStandInATransaction() {
         replica.readonly();
         Transaction transaction = replica.multi();

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** The source of a move has granted a slot, and the target has begun to claim it. From then on, the source hears nothing on the bus. */
 class EndOfMoveTest {
@@ -66,6 +67,7 @@ class EndOfMoveTest {
     }
 
     @Simulated
+    @Tag("system")
     void theSourceTakesTheSlotBackWhenTheTargetIsForgotten() {
         String id = target.id().hex();
         disks.get(target.port()).full(true);

@@ -26,6 +26,7 @@ class SimulatedStepsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aClusterKeepsItsPromises(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, Features::few);
         Situations.count();

@@ -219,6 +219,7 @@ class MetricsTest {
 
     /** The counters of an election have a hyphen in CLUSTER INFO. */
     @Test
+    @Tag("system")
     void thePageIsValidAfterAFailover() throws Exception {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1); Connection replica = connect(cluster.node(1))) {
             int port = Scrape.open(replica);

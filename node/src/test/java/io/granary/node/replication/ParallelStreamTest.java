@@ -103,6 +103,7 @@ class ParallelStreamTest {
     }
 
     @Simulated
+    @Tag("system")
     void readersSeeTheOrderOfTheStream() {
         try (Shard shard = new Shard("200")) {
             readWhileWriting(shard);

@@ -110,6 +110,7 @@ class MoreStandaloneServersTest {
 
     /** The first server's clients come back to the node that serves both, and do not wait for each other. */
     @Test
+    @Tag("system")
     void aServerMovesWithoutTheOther() {
         EmbeddedNode former = owner(HOME_OF_SECOND);
         EmbeddedNode target = owner(0);

@@ -327,6 +327,7 @@ class StandalonePortTest {
     }
 
     @Test
+    @Tag("system")
     void aClientThatHasClosedItsSideStillGetsItsReplies() throws IOException {
         try (Connection owner = Connection.raw(cluster.node(0).port())) {
             // so the replies wait for the disk

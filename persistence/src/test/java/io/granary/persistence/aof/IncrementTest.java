@@ -239,6 +239,7 @@ class IncrementTest {
     }
 
     @Test
+    @Tag("system")
     void noChangedBitIsRead() throws IOException {
         assertEachChangeIsRefused(1, 2, 4, 8, 16, 32, 64, 128, 255);
     }

@@ -176,6 +176,7 @@ class CompressedValuesTest {
     }
 
     @Test
+    @Tag("system")
     void valuesThatKeepBeingEditedStayOpenBesideABulkLoad() {
         List.of("HSET h# a 1 b ~", "RPUSH feed# ~ ~ ~ ~ ~ ~ ~ ~ ~ ~", "SET bits# ~~~~~").forEach(request -> repeat(100, request));
         compression.openBytesMax(OPEN_BYTES / 4);

@@ -119,6 +119,7 @@ class FlushedKeysTest {
 
     /** A large flush by mistake, among the flushes of a program that deletes its cache each minute. */
     @Test
+    @Tag("system")
     void aboveTheLimitTheLargestFlushStaysAndOldOnesGoFirst() {
         try (Fixture fixture = new Fixture(true)) {
             FlushedKeys flushed = fixture.keyspace.flushed();

@@ -36,6 +36,7 @@ class MissesTest {
     }
 
     @Test
+    @Tag("system")
     void popularKeysOutlastAScanOverFourTimesTheCache() {
         ToIntFunction<Cache> afterScan = cache -> {
             cache.readAll("popular:", 100, 4);

@@ -127,6 +127,7 @@ class SlotStoreTest {
     }
 
     @Test
+    @Tag("system")
     void aTableTakesAboutSevenBytesAKey() {
         for (int n = 1_000; n <= 100_000; n = n * 5 / 4) {
             for (int i = (int) store.size(); i < n; i++) {

@@ -133,6 +133,7 @@ class LongStringSnapshotTest {
     @ValueSource(strings = {"SETRANGE key 999420 changed", "SETRANGE key 3000000 longer; SETRANGE key 999420 changed", "BITOP NOT key key",
             "SETRANGE zeros 1900000 x; BITOP OR key zeros; SETRANGE key 2000000 x", "RENAME key new; SETRANGE new 999420 changed",
             "SADD set member; SUNIONSTORE key set", "FLUSHALL SYNC"})
+    @Tag("system")
     void anyChangeBeforeTheFirstPieceLeavesTheCut(String requests) {
         change(requests);
         assertRestIsAsAtTheCut();

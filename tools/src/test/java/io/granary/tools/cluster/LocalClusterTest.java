@@ -203,6 +203,7 @@ class LocalClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aNodeThatDoesNotStartLeavesItsLastWords() throws IOException {
         Path data = folder.resolve("data");
         LocalNode first = cluster.nodes().getFirst();

@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -54,6 +55,7 @@ class DashboardTest {
 
     /** INFO does not show a pause, so only the node's own list can tell it. */
     @Test
+    @Tag("system")
     void showsTheProblemsThatANodeReports() throws IOException, InterruptedException {
         try (Connection primary = Connection.open(Address.parse(cluster.node(0).address()), ACCESS)) {
             primary.call("CLIENT", "PAUSE", 600_000, "WRITE");

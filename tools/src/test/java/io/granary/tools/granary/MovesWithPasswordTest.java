@@ -64,6 +64,7 @@ final class MovesWithPasswordTest {
     }
 
     @Test
+    @Tag("system")
     void aSlotGoesKeyByKey() throws IOException {
         moves("--classic", "--user", "ops");
     }

@@ -58,6 +58,7 @@ class ReshardVerbTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void thePlanIsForTheClusterInWhichItIsSettled() throws IOException {
         JsonNode done = Run.expecting(0, "reshard", any, "--to", id(2), "--ranges", "9-11", "--yes", "--json").json();
 

@@ -80,6 +80,7 @@ class ProtectedSearchTest {
     }
 
     @Test
+    @Tag("system")
     void transactionsAndScriptsDoNotWaitForOtherNodes() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Connection client = Connection.to(cluster.node(0).port())) {
             assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");

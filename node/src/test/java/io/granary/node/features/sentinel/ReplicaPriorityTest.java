@@ -46,6 +46,7 @@ class ReplicaPriorityTest {
     }
 
     @Simulated
+    @Tag("system")
     void theSentinelPromotesTheLowestNumberExceptZero() {
         try (EmbeddedCluster cluster = cluster(1, 3)) {
             EmbeddedNode best = prioritize(cluster, 0, 100, 7);

@@ -33,6 +33,7 @@ class LabelQueriesTest {
     }
 
     @Test
+    @Tag("system")
     void eachNodeOfANewClusterFindsAllSeriesOfTheSelectedDatabase() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-databases", "2");
                 ClusterConnection<Integer> client = ClusterConnection.to(cluster)) {

@@ -59,6 +59,7 @@ final class LoadingKeysTest {
     }
 
     @Test
+    @Tag("system")
     void allClientsThatAskForAKeyShareOneLoad() {
         service.row("1", "Ada");
         List<Connection> clients = new ArrayList<>();
