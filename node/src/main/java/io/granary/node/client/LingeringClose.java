@@ -1,10 +1,9 @@
 package io.granary.node.client;
 
-import io.granary.node.system.Uncaught;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
@@ -18,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still
  * arrives.
  */
-public final class LingeringClose extends ChannelInboundHandlerAdapter {
+public final class LingeringClose extends ClosingHandler {
 
     /** How long the client may take to send the rest, or to read more of its replies. */
     private static final int TIMEOUT_SECONDS = 10;
@@ -88,12 +87,5 @@ public final class LingeringClose extends ChannelInboundHandlerAdapter {
                 context.close();
             }
         }
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 }

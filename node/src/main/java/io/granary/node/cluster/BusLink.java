@@ -3,19 +3,18 @@ package io.granary.node.cluster;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.wire.MessageFrame;
 import io.granary.gossip.wire.MessagePiece;
-import io.granary.node.system.Uncaught;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** One connection of the cluster bus, opened by this node or by a peer, with what is known of the peer. Used only on the bus thread. */
-final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.Sink {
+final class BusLink extends ClosingHandler implements FrameReader.Sink {
 
     /** The longest frame of a published message, in bytes, that a peer may send before it is known as a node of the cluster. */
     static final int UNKNOWN_PAYLOAD_BYTES_MAX = 16 * 1024;
@@ -251,12 +250,5 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
             pieces.close();
         }
         bus.lost(this, false);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // a broken link is an event of the machine, not an exception
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 }

@@ -159,11 +159,6 @@ final class ClusterBus {
     }
 
     private boolean listen(BindAddress address, int port) throws IOException {
-        String host = switch (address.host()) {
-            case "*" -> "0.0.0.0";
-            case "::*" -> "::";
-            default -> address.host();
-        };
         ChannelFuture bound = new ServerBootstrap()
                 .group(transport.group())
                 .channel(transport.server())
@@ -174,7 +169,7 @@ final class ClusterBus {
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WriteBufferWaterMark.DEFAULT)
                 .childHandler(acceptor())
-                .bind(host, port)
+                .bind(address.socketHost(), port)
                 .awaitUninterruptibly();
         if (bound.isSuccess()) {
             listeners.add(bound.channel());

@@ -1,10 +1,9 @@
 package io.granary.node.http;
 
-import io.granary.node.system.Uncaught;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -18,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /** A connection to the metrics port. It serves one request and then closes. A time limit closes it in any case. */
-final class MetricsConnection extends ChannelInboundHandlerAdapter {
+final class MetricsConnection extends ClosingHandler {
 
     private static final int SECONDS_MAX = 5;
 
@@ -74,11 +73,5 @@ final class MetricsConnection extends ChannelInboundHandlerAdapter {
             response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
         }
         context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        Uncaught.reportIfBug(cause);
-        context.close();
     }
 }

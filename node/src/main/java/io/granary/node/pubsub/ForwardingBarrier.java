@@ -4,13 +4,12 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
-import io.granary.node.system.Uncaught;
+import io.granary.node.system.ClosingHandler;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestEncoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.AttributeKey;
 import java.nio.charset.StandardCharsets;
@@ -89,7 +88,7 @@ public final class ForwardingBarrier {
     }
 
     /** The connection of a forwarding node, with the messages whose probes it has not echoed. */
-    private final class Forwarder extends ChannelInboundHandlerAdapter {
+    private final class Forwarder extends ClosingHandler {
 
         private final Channel channel;
         private final Queue<Publication> probed = new ArrayDeque<>();
@@ -134,13 +133,6 @@ public final class ForwardingBarrier {
             if (event == ChannelInputShutdownEvent.INSTANCE) {
                 context.close();
             }
-        }
-
-        @Override
-        @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
-        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            Uncaught.reportIfBug(cause);
-            context.close();
         }
     }
 

@@ -1,19 +1,19 @@
 package io.granary.node.replication;
 
+import io.granary.node.system.FilterChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 
 /** A source of bytes that calls a listener once more than a few bytes were read. */
-final class NoticedSource implements ReadableByteChannel {
+final class NoticedSource extends FilterChannel {
 
-    private final ReadableByteChannel source;
     private final Runnable notice;
     private long unnoticed;
 
     /** @param notice called once, before the read returns that reaches {@code unnoticed} bytes */
     NoticedSource(ReadableByteChannel source, long unnoticed, Runnable notice) {
-        this.source = source;
+        super(source);
         this.unnoticed = unnoticed;
         this.notice = notice;
     }
@@ -28,15 +28,5 @@ final class NoticedSource implements ReadableByteChannel {
             }
         }
         return read;
-    }
-
-    @Override
-    public boolean isOpen() {
-        return source.isOpen();
-    }
-
-    @Override
-    public void close() throws IOException {
-        source.close();
     }
 }

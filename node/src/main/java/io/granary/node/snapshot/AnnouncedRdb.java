@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.system.FilterChannel;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
@@ -10,21 +11,20 @@ import java.nio.channels.ReadableByteChannel;
  * The bytes of an RDB, and the size that its writer announces at their beginning. Redis, Valkey and each release of Granary write the field
  * {@code used-mem} there. It only guides decisions, and no memory is allocated for it.
  */
-public final class AnnouncedRdb implements ReadableByteChannel {
+public final class AnnouncedRdb extends FilterChannel {
 
     /** More than any node has. */
     public static final long UNKNOWN = 1L << 60;
 
     private static final int HEAD_BYTES = 256;
 
-    private final ReadableByteChannel source;
     private final ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES).limit(0);
     private final RdbFacts facts = new RdbFacts();
     private boolean peeking = true;
 
     /** Waits for the first fields. {@link #read} returns their bytes again. */
     public AnnouncedRdb(ReadableByteChannel source) throws IOException {
-        this.source = source;
+        super(source);
         try (RdbReader reader = new RdbReader(this, RdbReader.UNKNOWN_LENGTH, false, 1)) {
             reader.readFacts(facts::add);
         } catch (RdbException _) {
@@ -55,15 +55,5 @@ public final class AnnouncedRdb implements ReadableByteChannel {
         into.put(head.array(), head.position(), count);
         head.position(head.position() + count);
         return count;
-    }
-
-    @Override
-    public boolean isOpen() {
-        return source.isOpen();
-    }
-
-    @Override
-    public void close() throws IOException {
-        source.close();
     }
 }

@@ -1,19 +1,18 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.system.FilterChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 
 /** A channel that counts the bytes that were read from it. */
-final class CountingChannel implements ReadableByteChannel {
-
-    private final ReadableByteChannel source;
+final class CountingChannel extends FilterChannel {
 
     /** Written by the reading thread alone. */
     private volatile long bytes;
 
     CountingChannel(ReadableByteChannel source) {
-        this.source = source;
+        super(source);
     }
 
     long bytes() {
@@ -26,15 +25,5 @@ final class CountingChannel implements ReadableByteChannel {
         long before = bytes;
         bytes = before + Math.max(0, read);
         return read;
-    }
-
-    @Override
-    public boolean isOpen() {
-        return source.isOpen();
-    }
-
-    @Override
-    public void close() throws IOException {
-        source.close();
     }
 }

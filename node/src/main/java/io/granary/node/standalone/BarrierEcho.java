@@ -1,6 +1,7 @@
 package io.granary.node.standalone;
 
 import io.granary.node.pubsub.ForwardingBarrier;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.concurrent.TimeUnit;

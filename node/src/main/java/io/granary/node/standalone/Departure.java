@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

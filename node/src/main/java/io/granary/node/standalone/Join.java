@@ -6,6 +6,7 @@ import io.granary.node.client.ClientProfile;
 import io.granary.node.client.LingeringClose;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

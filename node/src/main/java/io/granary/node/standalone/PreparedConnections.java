@@ -3,6 +3,7 @@ package io.granary.node.standalone;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;

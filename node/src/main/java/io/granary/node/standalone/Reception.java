@@ -1,6 +1,7 @@
 package io.granary.node.standalone;
 
 import io.granary.node.client.LoopBuffers;
+import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;

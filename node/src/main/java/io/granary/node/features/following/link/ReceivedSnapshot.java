@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.system.FilterChannel;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
@@ -146,13 +147,12 @@ final class ReceivedSnapshot implements AutoCloseable {
         awaitMore(Long.MAX_VALUE);
     }
 
-    private final class TailingChannel implements ReadableByteChannel {
+    private final class TailingChannel extends FilterChannel {
 
-        private final ReadableByteChannel content;
         private long position;
 
         TailingChannel(ReadableByteChannel content) {
-            this.content = content;
+            super(content);
         }
 
         @Override
@@ -160,19 +160,9 @@ final class ReceivedSnapshot implements AutoCloseable {
             if (!awaitMore(position)) {
                 return -1;
             }
-            int read = content.read(into);
+            int read = source.read(into);
             position += Math.max(0, read);
             return read;
-        }
-
-        @Override
-        public boolean isOpen() {
-            return content.isOpen();
-        }
-
-        @Override
-        public void close() throws IOException {
-            content.close();
         }
     }
 

@@ -1,11 +1,10 @@
-package io.granary.node.standalone;
+package io.granary.node.system;
 
-import io.granary.node.system.Uncaught;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /** A handler that closes its connection after a failure. */
-abstract class ClosingHandler extends ChannelInboundHandlerAdapter {
+public abstract class ClosingHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
