@@ -26,7 +26,6 @@ import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -239,11 +238,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     /** Runs a task soon that may wait for the disk. From any thread, whatever locks it holds. */
     private void soon(Runnable task) {
-        try {
-            files.execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node shuts down
-        }
+        NodeThreads.executeOrDrop(files, task);
     }
 
     /** As {@link #soon}, for a task that begins a rewrite. INFO shows the rewrite as running from here on. */

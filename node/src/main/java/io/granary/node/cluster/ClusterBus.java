@@ -41,7 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -126,11 +125,7 @@ final class ClusterBus {
 
     /** Runs a task on the bus thread, unless that has ended. From any thread. */
     void execute(Runnable task) {
-        try {
-            thread.execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node stops
-        }
+        NodeThreads.executeOrDrop(thread, task);
     }
 
     /** Opens the listening sockets. Peers have to wait until {@link #letIn}. The operator reads the message of a failure. */

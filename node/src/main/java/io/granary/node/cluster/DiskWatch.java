@@ -180,10 +180,6 @@ public final class DiskWatch implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        try {
-            thread.join(STALLED_MS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.join(thread, STALLED_MS);
     }
 }

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
@@ -171,17 +170,13 @@ final class NodesFileStore {
      * does not run after {@link #close}.
      */
     void afterSaves(Runnable task) {
-        try {
-            writer.execute(() -> {
-                if (failed) {
-                    afterSuccess.add(task);
-                } else {
-                    task.run();
-                }
-            });
-        } catch (RejectedExecutionException _) {
-            // the node is stopping
-        }
+        NodeThreads.executeOrDrop(writer, () -> {
+            if (failed) {
+                afterSuccess.add(task);
+            } else {
+                task.run();
+            }
+        });
     }
 
     private void write() {

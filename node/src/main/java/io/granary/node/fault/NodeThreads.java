@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -115,6 +116,24 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
                 return thread;
             }
         };
+    }
+
+    /** Gives a task to an executor. Drops the task if the executor refuses it, as executors do when the node shuts down. */
+    public static void executeOrDrop(Executor executor, Runnable task) {
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException _) {
+            // the node shuts down
+        }
+    }
+
+    /** Waits for the end of an executor that was shut down. An interrupt ends the wait, and the caller stays interrupted. */
+    public static void awaitTermination(ExecutorService executor, long timeoutMs) {
+        try {
+            executor.awaitTermination(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Waits for the end of a thread. An interrupt ends the wait, and the caller stays interrupted. */

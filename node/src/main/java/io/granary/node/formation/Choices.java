@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
@@ -23,7 +22,7 @@ import java.util.stream.Collectors;
  */
 final class Choices implements AutoCloseable {
 
-    private static final long END_SECONDS = 5;
+    private static final long END_MS = 5000;
     private static final String CHOSEN = "chosen";
     private static final String AVOID = "avoid ";
 
@@ -99,10 +98,6 @@ final class Choices implements AutoCloseable {
     @Override
     public void close() {
         writer.shutdown();
-        try {
-            writer.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.awaitTermination(writer, END_MS);
     }
 }

@@ -10,6 +10,7 @@ import io.granary.node.cluster.ClusterServices;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Clock;
@@ -294,13 +295,9 @@ public final class ClusterFormation implements AutoCloseable {
     /** Stops the thread. Call this before the data is freed. */
     @Override
     public void close() {
-        try {
-            if (thread != null) {
-                thread.interrupt();
-                thread.join(END_MS);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
+        if (thread != null) {
+            thread.interrupt();
+            NodeThreads.join(thread, END_MS);
         }
         seeds.close();
     }

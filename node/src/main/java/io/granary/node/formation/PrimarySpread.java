@@ -22,9 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -105,7 +103,7 @@ public final class PrimarySpread implements AutoCloseable {
         long changes = member.countChanges() + choices.additions();
         if (!inRound && changes != settledChanges && member.nowMs() >= nextRoundMs && hasWork()) {
             inRound = true;
-            inBackground(() -> round(changes));
+            NodeThreads.executeOrDrop(background, () -> round(changes));
         }
     }
 
@@ -210,7 +208,7 @@ public final class PrimarySpread implements AutoCloseable {
         NodeId followed = view.myself().primary();
         NodeView primary = followed == null ? null : view.node(followed);
         if (primary != null && member.isEnabled() && watchedOrders.tryAcquire()) {
-            inBackground(() -> noteChoice(primary, view.myself().id()));
+            NodeThreads.executeOrDrop(background, () -> noteChoice(primary, view.myself().id()));
         }
     }
 
@@ -231,22 +229,10 @@ public final class PrimarySpread implements AutoCloseable {
         }
     }
 
-    private void inBackground(Runnable task) {
-        try {
-            background.execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node ends
-        }
-    }
-
     @Override
     public void close() {
         background.shutdownNow();
-        try {
-            background.awaitTermination(END_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.awaitTermination(background, END_MS);
         choices.close();
     }
 }

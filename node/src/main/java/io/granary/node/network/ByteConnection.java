@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -12,7 +13,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -78,11 +78,7 @@ public final class ByteConnection implements ReadableByteChannel {
 
     /** Turns the reading on at the event loop, which may be just about to turn it off because the pipe was full. */
     private void roomAgain() {
-        try {
-            channel.eventLoop().execute(() -> channel.config().setAutoRead(true));
-        } catch (RejectedExecutionException _) {
-            // the node has stopped
-        }
+        NodeThreads.executeOrDrop(channel.eventLoop(), () -> channel.config().setAutoRead(true));
     }
 
     private synchronized void wakeSenders() {

@@ -1,9 +1,9 @@
 package io.granary.node.network;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.system.Clock;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Measures how long a request waits for its event loop. An empty task stands in for the request: it also waits until the event loop has a
@@ -53,11 +53,7 @@ public final class WaitProbe {
             }
             sentNanos = clock.nanos();
             waitedNanos = WAITING;
-            try {
-                loop.execute(this);
-            } catch (RejectedExecutionException _) {
-                // the node shuts down
-            }
+            NodeThreads.executeOrDrop(loop, this);
             return waited;
         }
 

@@ -22,11 +22,11 @@ import io.granary.node.scripting.LibraryUpdate;
 import io.granary.node.scripting.Scripting;
 import io.granary.node.shared.SharedNodes.Standing;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.command.Command;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -64,7 +64,7 @@ public final class Agreement implements AutoCloseable {
     private final Clock clock;
     private final NodeLog log;
     private final Faults faults;
-    private final Semaphore news = new Semaphore(0);
+    private final Signal news = new Signal();
     private final Thread thread;
     private volatile boolean loaded;
     private volatile boolean catchingUp;
@@ -154,7 +154,7 @@ public final class Agreement implements AutoCloseable {
 
     /** Looks for something to do, soon. From any thread. */
     private void wake() {
-        news.release();
+        news.raise();
     }
 
     /** The node has another role now. A new primary may lack the latest libraries, or the epoch of its site. No lock of a slot is held. */
@@ -235,8 +235,7 @@ public final class Agreement implements AutoCloseable {
                     faults.report("the shared users, functions and settings", fault);
                 }
                 boolean differs = nodes.standing(sharing.document()) == Standing.DIFFERENT;
-                news.tryAcquire(differs ? SHORT_PERIOD_MS : PERIOD_MS, TimeUnit.MILLISECONDS);
-                news.drainPermits();
+                news.await(differs ? SHORT_PERIOD_MS : PERIOD_MS);
             } catch (InterruptedException _) {
                 return;
             }

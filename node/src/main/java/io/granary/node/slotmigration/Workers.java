@@ -1,10 +1,10 @@
 package io.granary.node.slotmigration;
 
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 
 /** Threads for the slow parts of slot migrations: waiting for other nodes and the disk, and removing many keys. */
 final class Workers implements AutoCloseable {
@@ -17,11 +17,7 @@ final class Workers implements AutoCloseable {
 
     /** Runs a task on one of the threads. Does nothing if the node is shutting down. */
     void run(Runnable task) {
-        try {
-            threads.execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node shuts down
-        }
+        NodeThreads.executeOrDrop(threads, task);
     }
 
     /** Waits for the tasks that have begun. */

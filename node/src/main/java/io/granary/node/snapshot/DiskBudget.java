@@ -2,13 +2,13 @@ package io.granary.node.snapshot;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.spool.Spools;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -124,14 +124,10 @@ public final class DiskBudget implements AutoCloseable {
         if (!writesFiles() || !isOutdated() || !measuring.compareAndSet(false, true)) {
             return;
         }
-        try {
-            meter.execute(() -> {
-                measure();
-                measuring.set(false);
-            });
-        } catch (RejectedExecutionException _) {
-            // the node shuts down
-        }
+        NodeThreads.executeOrDrop(meter, () -> {
+            measure();
+            measuring.set(false);
+        });
     }
 
     private boolean isOutdated() {

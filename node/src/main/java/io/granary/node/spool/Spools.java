@@ -2,6 +2,7 @@ package io.granary.node.spool;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPressure;
@@ -211,12 +212,8 @@ public final class Spools implements AutoCloseable {
             last = thread;
             notifyAll();
         }
-        try {
-            if (last != null) {
-                last.join(CLOSE_MS_MAX);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
+        if (last != null) {
+            NodeThreads.join(last, CLOSE_MS_MAX);
         }
     }
 }

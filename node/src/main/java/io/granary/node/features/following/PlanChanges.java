@@ -160,13 +160,7 @@ public final class PlanChanges {
             return false;
         }
         here.run();
-        try {
-            for (Thread thread : senders) {
-                thread.join(END_MS);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        senders.forEach(sender -> NodeThreads.join(sender, END_MS));
         return true;
     }
 

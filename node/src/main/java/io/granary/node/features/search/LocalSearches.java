@@ -11,6 +11,7 @@ import io.granary.modules.search.text.Synonyms;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.Claimant;
 import io.granary.node.shards.LaterReplies;
@@ -425,11 +426,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         closed = true;
         links.close();
         thread.shutdownNow();
-        try {
-            thread.awaitTermination(END_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        NodeThreads.awaitTermination(thread, END_MS);
         // a search on another thread ends within a step
         inTurn(() -> true);
     }

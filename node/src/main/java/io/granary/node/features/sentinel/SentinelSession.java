@@ -7,6 +7,7 @@ import io.granary.node.commands.Authentication;
 import io.granary.node.commands.Authentication.Attempt;
 import io.granary.node.commands.Authentication.Credentials;
 import io.granary.node.commands.Hello;
+import io.granary.node.fault.NodeThreads;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -26,7 +27,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -227,15 +227,12 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Answers SENTINEL FAILOVER, and continues with the next request. From any thread. */
     private void ordered(String error) {
-        try {
-            client.eventLoop().execute(() -> {
-                send(error.isEmpty() ? ReplyWriter::ok : reply -> reply.error(error));
-                waiting = false;
-                runRequests();
-            });
-        } catch (RejectedExecutionException _) {
-            // the port is closed, and so is the connection
-        }
+        // if the port is closed, so is the connection
+        NodeThreads.executeOrDrop(client.eventLoop(), () -> {
+            send(error.isEmpty() ? ReplyWriter::ok : reply -> reply.error(error));
+            waiting = false;
+            runRequests();
+        });
     }
 
     private void quit(ReplyWriter reply) {

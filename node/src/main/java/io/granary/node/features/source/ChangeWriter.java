@@ -6,6 +6,7 @@ import io.granary.node.fault.Faults;
 import io.granary.node.features.source.ChangeQueue.Entry;
 import io.granary.node.features.source.PostponedChanges.Postponed;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Signal;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -18,8 +19,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -56,7 +55,7 @@ final class ChangeWriter {
     private final Consumer<ByteBuffer> written;
     private final Clock clock;
     private final Faults faults;
-    private final Semaphore news = new Semaphore(0);
+    private final Signal news = new Signal();
     private final Confirmations confirmations = new Confirmations();
     private final PostponedChanges postponed = new PostponedChanges();
     private long searchedMs;
@@ -91,9 +90,7 @@ final class ChangeWriter {
 
     /** Notes that the queue has a new change. */
     void changed() {
-        if (news.availablePermits() == 0) {
-            news.release();
-        }
+        news.raise();
     }
 
     /** Answers a client with OK when the queue is empty. */
@@ -111,10 +108,7 @@ final class ChangeWriter {
 
     /** Begins with the changes that an earlier process or another node has left. */
     void start() {
-        repeat(this::collect, () -> {
-            news.tryAcquire(SEARCH_MS, TimeUnit.MILLISECONDS);
-            news.drainPermits();
-        });
+        repeat(this::collect, () -> news.await(SEARCH_MS));
         repeat(this::collectPostponed, () -> postponed.await(clock::unixMs));
     }
 

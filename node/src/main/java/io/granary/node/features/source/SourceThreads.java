@@ -2,6 +2,7 @@ package io.granary.node.features.source;
 
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -30,11 +31,8 @@ final class SourceThreads implements AutoCloseable {
 
     /** Runs a task that waits for a source. */
     void ask(Runnable task) {
-        try {
-            asking.execute(task);
-        } catch (RejectedExecutionException _) {
-            // the node stops, and its clients are disconnected
-        }
+        // a node that stops disconnects its clients, so none waits for a dropped task
+        NodeThreads.executeOrDrop(asking, task);
     }
 
     /** Runs a task that changes the data. */
@@ -67,7 +65,7 @@ final class SourceThreads implements AutoCloseable {
         try {
             storing.schedule(() -> task.accept(commands), delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
-            // as above
+            // the node stops, and its clients are disconnected
         }
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,6 +11,7 @@ import io.granary.node.features.following.StepRefusal.Rejected;
 import io.granary.node.features.following.StepRefusal.Retryable;
 import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.features.following.link.ResumePoint.Stage;
+import io.granary.node.system.Signal;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.Map;

@@ -11,6 +11,7 @@ import io.granary.node.features.following.link.LinkStatus.Phase;
 import io.granary.node.features.following.link.ResumePoint.Stage;
 import io.granary.node.features.following.link.RunnerStore.Receiver;
 import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.system.Signal;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;

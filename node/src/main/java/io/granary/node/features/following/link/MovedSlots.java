@@ -7,6 +7,7 @@ import io.granary.node.features.following.link.UpstreamSlots.Moment;
 import io.granary.node.features.following.link.UpstreamSlots.SlotQuery;
 import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.node.network.ByteConnection;
+import io.granary.node.system.Signal;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
 import java.io.IOException;

@@ -8,6 +8,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
+import io.granary.node.system.Signal;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.SlotSet;
 import io.granary.slots.SlotTags;

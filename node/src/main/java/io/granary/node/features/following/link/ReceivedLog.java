@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.RunnerStore.UpstreamState;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.features.following.link.UpstreamTopology.Members;
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
+import io.granary.node.system.Signal;
 import io.granary.resp.RequestEncoder;
 import io.granary.resp.RequestWriter;
 import io.netty.buffer.ByteBuf;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.node.system.Signal;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;

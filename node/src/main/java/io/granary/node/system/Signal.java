@@ -1,4 +1,4 @@
-package io.granary.node.features.following.link;
+package io.granary.node.system;
 
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
