@@ -2,6 +2,7 @@ package io.granary.node.acl;
 
 import io.granary.node.acl.BadRuleException.Problem;
 import io.granary.node.config.FileText;
+import io.granary.node.config.Latin1;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.disk.Replacement;
@@ -47,7 +48,7 @@ public final class AclFile {
         }
         Reader reader = new Reader();
         List<List<String>> lines = Stream.of(text.split("\n", -1))
-                .map(line -> Arrays.asList(trimmed(line, " \t\r\n").split(" ", -1))).toList();
+                .map(line -> Arrays.asList(Latin1.trimmed(line, " \t\r\n").split(" ", -1))).toList();
         // a user may precede its roles
         for (int i = 0; i < lines.size(); i++) {
             if (lines.get(i).getFirst().equals(Role.KEYWORD)) {
@@ -68,18 +69,6 @@ public final class AclFile {
         users.notePasswords(reader.applied);
         saved = users.lines();
         return "";
-    }
-
-    private static String trimmed(String text, String characters) {
-        int from = 0;
-        int to = text.length();
-        while (from < to && characters.indexOf(text.charAt(from)) >= 0) {
-            from++;
-        }
-        while (from < to && characters.indexOf(text.charAt(to - 1)) >= 0) {
-            to--;
-        }
-        return text.substring(from, to);
     }
 
     /** What the lines declare, and their errors. */
@@ -126,7 +115,7 @@ public final class AclFile {
         private UserRulesBuilder apply(UserRulesBuilder rules, List<String> words, String place) {
             boolean reported = false;
             for (String argument : joined(words.subList(2, words.size()), place)) {
-                String rule = trimmed(argument, "\t\r\n");
+                String rule = Latin1.trimmed(argument, "\t\r\n");
                 try {
                     rules.apply(rule);
                     applied.add(rule);

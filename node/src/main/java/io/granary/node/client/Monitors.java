@@ -1,7 +1,8 @@
 package io.granary.node.client;
 
 import io.granary.node.acl.Redaction;
-import io.granary.node.config.ConfigLine;
+import io.granary.resp.CliText;
+import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -50,7 +51,7 @@ public final class Monitors {
                 break;
             }
             byte[] shown = secret.get(i) ? Redaction.text() : request.toBytes(i, ARGUMENT_BYTES_MAX);
-            line.append(ConfigLine.quoted(new String(shown, StandardCharsets.ISO_8859_1)));
+            line.append(CliText.of(new Frame.Bulk(shown)));
             if (request.length(i) > ARGUMENT_BYTES_MAX) {
                 line.append("... (").append(request.length(i) - ARGUMENT_BYTES_MAX).append(" more bytes)");
             }

@@ -1,5 +1,7 @@
 package io.granary.node.config;
 
+import io.granary.resp.CliText;
+import io.granary.resp.Frame;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -41,21 +43,9 @@ public final class ConfigLine {
         return words;
     }
 
-    /** A part of a text without the blanks and carriage returns around it. */
-    static String trimmed(String text, int from, int to) {
-        int first = from;
-        int last = to;
-        while (first < last && isTrimmed(text.charAt(first))) {
-            first++;
-        }
-        while (first < last && isTrimmed(text.charAt(last - 1))) {
-            last--;
-        }
-        return text.substring(first, last);
-    }
-
-    private static boolean isTrimmed(char c) {
-        return c == ' ' || c == '\t' || c == '\r';
+    /** A line without the blanks and carriage returns around it. */
+    static String trimmed(String line) {
+        return Latin1.trimmed(line, " \t\r");
     }
 
     /** Blank to the C library. */
@@ -143,25 +133,6 @@ public final class ConfigLine {
 
     /** A word in double quotes that {@link #words} reads back as it was; each of its characters is one byte. */
     public static String quoted(String word) {
-        StringBuilder out = new StringBuilder(word.length() + 2).append('"');
-        for (int i = 0; i < word.length(); i++) {
-            char c = word.charAt(i);
-            switch (c) {
-                case '\\', '"' -> out.append('\\').append(c);
-                case '\n' -> out.append("\\n");
-                case '\r' -> out.append("\\r");
-                case '\t' -> out.append("\\t");
-                case 7 -> out.append("\\a");
-                case '\b' -> out.append("\\b");
-                default -> {
-                    if (c >= ' ' && c < 0x7f) {
-                        out.append(c);
-                    } else {
-                        out.append("\\x").append(Character.forDigit(c >> 4, 16)).append(Character.forDigit(c & 15, 16));
-                    }
-                }
-            }
-        }
-        return out.append('"').toString();
+        return CliText.of(Frame.Bulk.of(word));
     }
 }

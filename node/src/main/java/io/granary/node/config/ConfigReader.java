@@ -116,12 +116,12 @@ final class ConfigReader {
         for (int from = 0; from <= text.length(); ) {
             int to = text.indexOf('\n', from);
             to = to < 0 ? text.length() : to;
-            String line = ConfigLine.trimmed(text, from, to);
+            String line = ConfigLine.trimmed(text.substring(from, to));
             from = to + 1;
             number++;
             if (!line.isEmpty() && line.charAt(0) != '#') {
                 String more = DeclaredSources.begins(line) ? continuation(text, from) : "";
-                String whole = line + more.lines().map(next -> ConfigLine.trimmed(next, 0, next.length()))
+                String whole = line + more.lines().map(ConfigLine::trimmed)
                         .filter(next -> next.charAt(0) != '#').map(next -> " " + next).collect(Collectors.joining());
                 readLine(source, number, whole, fileLines > 0 && number > fileLines);
                 from += more.length();

@@ -105,7 +105,7 @@ final class ConfigRewrite {
     }
 
     private void addOld(String line) {
-        String trimmed = ConfigLine.trimmed(line, 0, line.length());
+        String trimmed = ConfigLine.trimmed(line);
         signed |= trimmed.equals(SIGNATURE);
         ofSource = DeclaredSources.begins(trimmed) || ofSource && DeclaredSources.continues(line);
         if (ofSource) {

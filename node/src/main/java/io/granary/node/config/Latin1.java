@@ -2,15 +2,19 @@ package io.granary.node.config;
 
 import java.nio.charset.StandardCharsets;
 
-/** Converts between the two forms of a text: one character for each byte, and the characters that these bytes encode in UTF-8. */
-final class Latin1 {
+/** Texts with one character for each byte, and their conversion from and to the characters that these bytes encode in UTF-8. */
+public final class Latin1 {
     private Latin1() { }
 
-    static String toUtf8(String latin1) {
-        return isAscii(latin1) ? latin1 : new String(latin1.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    public static byte[] bytes(String latin1) {
+        return latin1.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    static String ofUtf8(String text) {
+    public static String toUtf8(String latin1) {
+        return isAscii(latin1) ? latin1 : new String(bytes(latin1), StandardCharsets.UTF_8);
+    }
+
+    public static String ofUtf8(String text) {
         return isAscii(text) ? text : new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
@@ -21,6 +25,19 @@ final class Latin1 {
             }
         }
         return true;
+    }
+
+    /** A text without these characters at its ends. */
+    public static String trimmed(String text, String characters) {
+        int from = 0;
+        int to = text.length();
+        while (from < to && characters.indexOf(text.charAt(from)) >= 0) {
+            from++;
+        }
+        while (from < to && characters.indexOf(text.charAt(to - 1)) >= 0) {
+            to--;
+        }
+        return text.substring(from, to);
     }
 
     /** Converts ASCII letters only, so that the result does not depend on the language of the system. */

@@ -1,14 +1,13 @@
 package io.granary.node.process;
 
 import io.granary.node.config.OpenFiles;
-import java.io.IOException;
+import io.granary.node.system.Machine;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Checks the machine for settings that can slow a node down or stop it: {@code --check-system}. */
 final class SystemCheck {
-    private static final String CLOCK = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
+    private static final Path CLOCK = Path.of("/sys/devices/system/clocksource/clocksource0/current_clocksource");
     private static final long FILES = OpenFiles.needed(10_000);
 
     private SystemCheck() { }
@@ -26,7 +25,7 @@ final class SystemCheck {
     }
 
     private static String slowClock() {
-        String clock = read(CLOCK).strip();
+        String clock = Machine.read(CLOCK).strip();
         return switch (clock) {
             case "hpet", "acpi_pm", "jiffies", "refined-jiffies" -> "The clock source '" + clock + "' is slow to read, and "
                     + "every command reads it. If the processor has a reliable one, choose it: 'tsc' on x86.";
@@ -38,13 +37,5 @@ final class SystemCheck {
         return OpenFiles.limit() >= FILES ? null
                 : "A process may open only " + OpenFiles.limit() + " files: fewer than the " + FILES
                         + " that a node with the default maxclients may need. Raise 'ulimit -n'.";
-    }
-
-    private static String read(String file) {
-        try {
-            return Files.readString(Path.of(file));
-        } catch (IOException _) {
-            return "";
-        }
     }
 }

@@ -6,6 +6,7 @@ import io.granary.lua.LuaState;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
 import io.granary.lua.Results;
+import io.granary.node.config.Latin1;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Version;
 import io.granary.resp.DoubleText;
@@ -19,7 +20,6 @@ import io.netty.buffer.Unpooled;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -337,7 +337,7 @@ final class RedisTable {
                 text.append(i > 2 ? " " : "").append(call.string(i));
             }
         }
-        String message = new String(text.toString().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        String message = Latin1.toUtf8(text.toString());
         switch (level.intValue()) {
             case 0 -> log.debug(message);
             case 1 -> log.verbose(message);

@@ -1,5 +1,7 @@
 package io.granary.node.shards;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -7,7 +9,6 @@ import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** A request that {@link Shards} sends to nodes. The threads that get their replies take the heap for them before they decode them. */
@@ -45,10 +46,6 @@ final class ShardQuestion implements AutoCloseable {
         System.arraycopy(head, 0, whole, 0, head.length);
         System.arraycopy(request, 0, whole, head.length, request.length);
         return RequestEncoder.encode(whole);
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** Takes the heap for a piece of a reply, or throws the error for the client. */

@@ -1,12 +1,12 @@
 package io.granary.node.standalone;
 
 import io.granary.gossip.NodeId;
+import io.granary.node.config.Latin1;
 import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.DuplexChannel;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -152,7 +152,7 @@ final class Upstream extends ClosingHandler {
     private void answered(ChannelHandlerContext context, String reply) {
         if (reply.startsWith("-")) {
             declined = true;
-            String reason = new String(reply.substring(1).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+            String reason = Latin1.toUtf8(reply.substring(1));
             if (!isLasting(reason)) {
                 context.close();
             } else {

@@ -74,7 +74,8 @@ public final class Machine {
         return at < 0 ? 0 : Long.parseLong(text.substring(at + name.length(), text.indexOf(" kB", at)).strip()) * 1024;
     }
 
-    private static String read(Path file) {
+    /** The text of a file of the kernel; empty if the system does not provide it. */
+    public static String read(Path file) {
         try {
             return Files.readString(file, StandardCharsets.ISO_8859_1);
         } catch (IOException _) {

@@ -1,9 +1,12 @@
 package io.granary.tools.backup;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.node.acl.AclName;
 import io.granary.node.acl.Role;
 import io.granary.node.acl.Users;
+import io.granary.node.config.Latin1;
 import io.granary.node.shared.SavedState;
 import io.granary.node.shared.SharedValue;
 import io.granary.resp.Frame;
@@ -16,7 +19,6 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ShownName;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -187,8 +189,7 @@ public final class SharedRestoration {
     /** The users with which this tool and the nodes log in. */
     private static Set<String> logins(Connection connection, Access access) throws IOException {
         Set<String> logins = new HashSet<>();
-        logins.add(access.user() == null ? Users.DEFAULT
-                : new String(access.user().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        logins.add(access.user() == null ? Users.DEFAULT : Latin1.ofUtf8(access.user()));
         String nodes = connection.setting("masteruser");
         logins.add(nodes.isEmpty() ? Users.DEFAULT : nodes);
         return logins;
@@ -218,10 +219,6 @@ public final class SharedRestoration {
         } catch (ErrorReply refusal) {
             problems.add(item + " is not restored: " + refusal.getMessage());
         }
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** What was restored, such as {@code user alice}. This does not include what was the same already. */

@@ -1,5 +1,7 @@
 package io.granary.tools.cluster;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -97,10 +99,6 @@ public record HotKeys(List<Key> keys, List<String> problems) {
             Replies.map(keys).forEach((name, sum) -> sums.put(name, number(sum)));
         }
         return sums;
-    }
-
-    private static byte[] bytes(String text) {
-        return Frame.Bulk.of(text).bytes();
     }
 
     private static double number(@Nullable Frame value) {

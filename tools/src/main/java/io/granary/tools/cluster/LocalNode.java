@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.node.config.ConfigExcerpt;
 import io.granary.node.config.ConfigLine;
 import io.granary.node.config.FileText;
+import io.granary.node.config.Latin1;
 import io.granary.node.process.ServerProcess;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.tools.client.Address;
@@ -222,7 +223,7 @@ public final class LocalNode {
     }
 
     private static String quoted(String text) {
-        return ConfigLine.quoted(new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        return ConfigLine.quoted(Latin1.ofUtf8(text));
     }
 
     private String firstConfiguration() {

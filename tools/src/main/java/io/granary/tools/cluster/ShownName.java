@@ -1,6 +1,6 @@
 package io.granary.tools.cluster;
 
-import java.nio.charset.StandardCharsets;
+import io.granary.node.config.Latin1;
 
 /**
  * The name of a user or a library as text for people. Clients choose these names, and a terminal would obey control characters in them.
@@ -11,6 +11,6 @@ public final class ShownName {
 
     /** @param name each character stands for a byte, as in replies of a node */
     public static String of(String name) {
-        return new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8).replaceAll("\\p{Cc}", "?");
+        return Latin1.toUtf8(name).replaceAll("\\p{Cc}", "?");
     }
 }

@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import com.google.common.collect.ImmutableMap;
+import io.granary.node.config.Latin1;
 import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -13,7 +14,6 @@ import io.granary.tools.granary.ProgressLine.Work;
 import io.granary.tools.importing.Importing;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -100,10 +100,7 @@ final class ImportCommand implements Callable<Integer> {
             }
             importing.warnings().forEach(options.screen()::warn);
             List<String> libraries = importing.copyFunctions(options.screen()::warn);
-            List<String> indexes = importing.copyIndexes(
-                    searchNames.stream().map(name -> new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
-                    .toList(),
-                    options.screen()::warn);
+            List<String> indexes = importing.copyIndexes(searchNames.stream().map(Latin1::ofUtf8).toList(), options.screen()::warn);
             AtomicLong done = new AtomicLong();
             long all = importing.size();
             long keys;

@@ -1,7 +1,7 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.Latin1;
 import io.granary.resp.Frame;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +48,6 @@ final class ReplyText {
     }
 
     private static String utf8(Frame reply) {
-        return new String(reply.text().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8).stripTrailing();
+        return Latin1.toUtf8(reply.text()).stripTrailing();
     }
 }

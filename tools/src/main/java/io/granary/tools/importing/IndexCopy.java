@@ -1,5 +1,7 @@
 package io.granary.tools.importing;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.modules.search.index.Catalog;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.ReservedKeys;
@@ -8,7 +10,6 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -194,10 +195,6 @@ final class IndexCopy {
         arguments.forEach(argument -> request.add(bytes(argument)));
         words.forEach(word -> request.add(bytes(word.text())));
         place(name).call(request.toArray());
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** The names of the indexes that the target has now. */

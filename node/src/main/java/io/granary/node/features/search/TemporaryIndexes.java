@@ -1,5 +1,7 @@
 package io.granary.node.features.search;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.modules.search.index.Indexes;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
@@ -7,7 +9,6 @@ import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,9 +80,5 @@ final class TemporaryIndexes {
 
     private @Nullable Indexes indexes(int database, int slot) {
         return Indexes.of(keyspace, keyspace.store(database, slot), clock.unixMs());
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 }

@@ -1,9 +1,9 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.system.Machine;
 import io.granary.persistence.disk.Replacement;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +32,7 @@ record Journal(String machine, String runner, long copyNumber, String id, long s
 
     /** The boot ID of this machine; empty if the system does not provide it. */
     private static String bootId() {
-        try {
-            return Files.readString(MACHINE).strip();
-        } catch (IOException _) {
-            return "";
-        }
+        return Machine.read(MACHINE).strip();
     }
 
     void write(Directory directory) throws IOException {
