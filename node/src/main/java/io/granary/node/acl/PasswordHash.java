@@ -1,9 +1,8 @@
 package io.granary.node.acl;
 
+import io.granary.node.system.Digest;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -23,11 +22,7 @@ public final class PasswordHash {
     }
 
     static String of(byte[] password) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return Digest.SHA_256.hex(password);
     }
 
     /** Whether a password matches one of these hashes. The time of the comparison reveals nothing about the hashes. */

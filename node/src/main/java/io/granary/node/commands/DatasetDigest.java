@@ -1,6 +1,7 @@
 package io.granary.node.commands;
 
 import io.granary.modules.DataTypes;
+import io.granary.node.system.Digest;
 import io.granary.slots.command.ValueCheck;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
@@ -12,7 +13,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.stream.IntStream;
@@ -43,11 +43,7 @@ final class DatasetDigest implements ValueDigest {
     private final byte[] all = new byte[BYTES];
 
     DatasetDigest() {
-        try {
-            sha1 = MessageDigest.getInstance("SHA-1");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        sha1 = Digest.SHA_1.create();
     }
 
     /** The digest of a keyspace. All its locks are held. */

@@ -1,11 +1,9 @@
 package io.granary.node.shared;
 
 import io.granary.node.config.ConfigLine;
+import io.granary.node.system.Digest;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -47,12 +45,7 @@ final class DocumentText {
     }
 
     private static String sum(String text) {
-        try {
-            byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return Digest.SHA_256.hex(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     static SharedDocument parse(byte[] bytes) throws MalformedDocumentException {

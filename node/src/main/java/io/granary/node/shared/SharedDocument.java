@@ -1,10 +1,8 @@
 package io.granary.node.shared;
 
+import io.granary.node.system.Digest;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -59,11 +57,7 @@ final class SharedDocument {
     private static String version(Collection<SharedEntry> entries) {
         ByteBuffer stamps = ByteBuffer.allocate(entries.size() * 2 * Long.BYTES);
         entries.forEach(entry -> stamps.putLong(entry.stamp().timeMs()).putLong(entry.stamp().tie()));
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(stamps.array()), 0, VERSION_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return Digest.SHA_256.hex(stamps.array()).substring(0, 2 * VERSION_BYTES);
     }
 
     boolean isEmpty() {

@@ -32,12 +32,9 @@ public final class DiskOutput extends OutputStream {
 
     /** @param written is called with the length of each piece that was written */
     static DiskOutput to(Path file, LongConsumer written) throws DiskFailure {
-        try {
-            return new DiskOutput(FileChannel.open(
-                    file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING), written);
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
-        }
+        FileChannel opened = DiskFailure.fromDisk(() -> FileChannel.open(
+                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING));
+        return new DiskOutput(opened, written);
     }
 
     @Override
@@ -47,13 +44,9 @@ public final class DiskOutput extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int from, int length) throws IOException {
-        try {
-            ByteBuffer rest = ByteBuffer.wrap(bytes, from, length);
-            while (rest.hasRemaining()) {
-                file.write(rest);
-            }
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
+        ByteBuffer rest = ByteBuffer.wrap(bytes, from, length);
+        while (rest.hasRemaining()) {
+            DiskFailure.onDisk(() -> file.write(rest));
         }
         written.accept(length);
         unsynced += length;
@@ -64,20 +57,12 @@ public final class DiskOutput extends OutputStream {
 
     /** Makes the content durable. */
     public void sync() throws DiskFailure {
-        try {
-            file.force(true);
-            unsynced = 0;
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
-        }
+        DiskFailure.onDisk(() -> file.force(true));
+        unsynced = 0;
     }
 
     @Override
     public void close() throws IOException {
-        try {
-            file.close();
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
-        }
+        DiskFailure.onDisk(file::close);
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.system.Digest;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
@@ -7,10 +8,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorText;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -109,10 +107,6 @@ public final class ServerReport {
 
     /** Stands for a server, which has no lasting ID. */
     public static String id(Address address) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(address.toString().getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Digest.SHA_1.hex(address.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -1,5 +1,8 @@
 package io.granary.tools.continuous;
 
+import static io.granary.tools.backup.DiskFailure.fromDisk;
+import static io.granary.tools.backup.DiskFailure.onDisk;
+
 import io.granary.node.network.Identification;
 import io.granary.node.network.Identification.Outcome;
 import io.granary.node.replication.Handshake.Step;
@@ -23,14 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class Receiver implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
-
-    private interface DiskTask {
-        void run() throws IOException;
-    }
-
-    private interface DiskQuestion<T> {
-        T ask() throws IOException;
-    }
 
     private final String nodeId;
     private final Address address;
@@ -216,22 +211,6 @@ final class Receiver implements AutoCloseable {
         while (!closed) {
             int length = primary.read(piece, 0, piece.length);
             onDisk(() -> file.append(piece, length));
-        }
-    }
-
-    private static <T> T fromDisk(DiskQuestion<T> question) throws DiskFailure {
-        try {
-            return question.ask();
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
-        }
-    }
-
-    private static void onDisk(DiskTask task) throws DiskFailure {
-        try {
-            task.run();
-        } catch (IOException reason) {
-            throw new DiskFailure(reason);
         }
     }
 
