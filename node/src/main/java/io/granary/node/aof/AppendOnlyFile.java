@@ -218,19 +218,11 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         open(start.folder());
         while (state.phase() == Phase.FIRST_BASE && state.possible() && !stop.getAsBoolean()) {
             look();
-            pause();
+            NodeThreads.sleep(POLL_MS);
             // a node that has become a replica meanwhile writes its base file after the full sync
             if (rewrites.failure() != null && state.possible()) {
                 throw new StartFailure("Can't create the append only file: " + rewrites.failure());
             }
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(POLL_MS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -339,7 +331,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         }
         while (aof.writer().turning() && !closed) {
             wake();
-            pause();
+            NodeThreads.sleep(POLL_MS);
         }
         rewrites.adopt(aof, base);
         return true;

@@ -242,11 +242,7 @@ public final class ClusterMembershipCommands {
      * inside a transaction: that holds locks of slots, and the promotion cannot complete before they are released.
      */
     private void awaitOwnView() {
-        try {
-            services.await(view -> view.myself().isPrimary(), VIEW_MS_MAX);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        services.reaches(view -> view.myself().isPrimary(), VIEW_MS_MAX);
     }
 
     private void bumpEpoch(SlotCall call) {

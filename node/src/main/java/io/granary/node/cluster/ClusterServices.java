@@ -32,6 +32,16 @@ public interface ClusterServices {
      */
     ClusterView await(Predicate<ClusterView> wanted, long mostMs) throws InterruptedException;
 
+    /** As {@link #await}, but returns whether the condition is met. After an interrupt it is not, and the caller stays interrupted. */
+    default boolean reaches(Predicate<ClusterView> wanted, long mostMs) {
+        try {
+            return wanted.test(await(wanted, mostMs));
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
     /** Asks the gossip machine for a change, and waits for its answer. */
     Output.Answer ask(OperatorRequest request);
 

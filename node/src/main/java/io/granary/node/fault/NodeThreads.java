@@ -127,6 +127,17 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
         }
     }
 
+    /** Returns false if an interrupt has ended the sleep. The caller then stays interrupted. */
+    public static boolean sleep(long ms) {
+        try {
+            Thread.sleep(ms);
+            return true;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
     /** Waits for the end of an executor that was shut down. An interrupt ends the wait, and the caller stays interrupted. */
     public static void awaitTermination(ExecutorService executor, long timeoutMs) {
         try {

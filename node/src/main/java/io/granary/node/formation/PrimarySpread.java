@@ -25,7 +25,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * Spreads the primaries over machines and zones by planned failovers ({@code cluster-spread-primaries}). Only primaries vote, so a machine
@@ -193,13 +192,7 @@ public final class PrimarySpread implements AutoCloseable {
     }
 
     private boolean awaitPromotion(NodeId node) {
-        Predicate<ClusterView> leads = view -> SpreadSurvey.primaries(view).contains(node);
-        try {
-            return leads.test(cluster.await(leads, FAILOVER_MS));
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        return cluster.reaches(view -> SpreadSurvey.primaries(view).contains(node), FAILOVER_MS);
     }
 
     /** This node has got CLUSTER FAILOVER. */

@@ -152,12 +152,7 @@ final class HandOverSteps {
      * Returns false if this node still disagrees. Not for an event loop.
      */
     boolean awaitOwner(SlotSet slots, NodeId wanted) {
-        try {
-            return isOwner(cluster.await(view -> isOwner(view, slots, wanted), AGREEMENT_MS_MAX), slots, wanted);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        return cluster.reaches(view -> isOwner(view, slots, wanted), AGREEMENT_MS_MAX);
     }
 
     private static boolean isOwner(ClusterView view, SlotSet slots, NodeId node) {

@@ -1,6 +1,7 @@
 package io.granary.node.slotmigration;
 
 import io.granary.node.changes.Propagation;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.snapshot.OpenImports;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Effects;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -203,10 +203,7 @@ final class ImportedSlots implements OpenImports {
                     return;
                 }
             }
-            try {
-                TimeUnit.MILLISECONDS.sleep(FORGET_RETRY_MS);
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
+            if (!NodeThreads.sleep(FORGET_RETRY_MS)) {
                 return;
             }
         }

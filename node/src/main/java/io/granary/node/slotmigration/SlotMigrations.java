@@ -4,6 +4,7 @@ import io.granary.gossip.HandOvers;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.info.InfoSection;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
@@ -253,10 +254,7 @@ public final class SlotMigrations implements AutoCloseable {
         long deadline = services.clock().nanos() + CLEANING_NANOS_MAX;
         Import added = add(plan);
         while (added == null && !closed && !requested.isOver(plan.name()) && services.clock().nanos() - deadline < 0) {
-            try {
-                TimeUnit.MILLISECONDS.sleep(POLL_MS);
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
+            if (!NodeThreads.sleep(POLL_MS)) {
                 return null;
             }
             added = add(plan);
