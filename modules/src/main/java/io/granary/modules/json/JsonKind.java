@@ -104,8 +104,7 @@ public final class JsonKind extends ByteKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        ByteTree tree = store.newTrees().bytes();
-        tree.open(store, store.head(record));
+        ByteTree tree = treeOf(store, record);
         // Replicas receive the document, and then its expiry, when its last part has arrived.
         if (!isComplete(tree)) {
             return;
@@ -115,8 +114,6 @@ public final class JsonKind extends ByteKind {
             effects.request(store, record, 4, "JSON.SET")
                     .arg("$").argCopy(text.segment(), 0, text.length());
         }
-        if (store.expiry(record) >= 0) {
-            effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
-        }
+        repeatExpiry(effects, store, record);
     }
 }

@@ -1,7 +1,6 @@
 package io.granary.modules.sketch;
 
 import io.granary.slots.command.ByteKind;
-import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
@@ -43,13 +42,6 @@ public abstract class SketchKind extends ByteKind {
 
     final Header header(NativeBytes bytes) {
         return headers.apply(bytes);
-    }
-
-    /** The tree of a large value. */
-    static ByteTree treeOf(SlotStore store, long record) {
-        ByteTree tree = store.newTrees().bytes();
-        tree.open(store, store.head(record));
-        return tree;
     }
 
     // -- digests
@@ -120,13 +112,6 @@ public abstract class SketchKind extends ByteKind {
     protected final boolean isComplete(ByteTree tree) {
         try (NativeBytes buffer = new NativeBytes()) {
             return header(buffer).read(tree::read, tree.size()).describes(tree.size());
-        }
-    }
-
-    /** Follows the request that creates the key on replicas. */
-    static void repeatExpiry(Effects effects, SlotStore store, long record) {
-        if (store.expiry(record) >= 0) {
-            effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
         }
     }
 }

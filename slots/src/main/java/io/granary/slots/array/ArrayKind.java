@@ -38,8 +38,7 @@ public final class ArrayKind extends IndexedKind {
 
     @Override
     public void digest(SlotStore store, long record, ValueDigest digest) {
-        IndexTree tree = store.newTrees().indexed();
-        tree.open(store, store.head(record));
+        IndexTree tree = treeOf(store, record);
         digest.ordered(Long.toUnsignedString(IndexTree.note(tree.head())));
         for (boolean more = tree.seekFrom(0); more; more = tree.next()) {
             digest.ordered(Long.toUnsignedString(tree.index()));

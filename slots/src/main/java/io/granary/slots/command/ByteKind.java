@@ -42,6 +42,20 @@ public abstract class ByteKind implements ValueKind {
         checkReceived(tree);
     }
 
+    /** The tree of a large value. */
+    protected static ByteTree treeOf(SlotStore store, long record) {
+        ByteTree tree = store.newTrees().bytes();
+        tree.open(store, store.head(record));
+        return tree;
+    }
+
+    /** Follows the request that creates the key on replicas. */
+    protected static void repeatExpiry(Effects effects, SlotStore store, long record) {
+        if (store.expiry(record) >= 0) {
+            effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
+        }
+    }
+
     /** Creates a tree with these bytes. Returns its head. */
     public static long newTree(ByteTree tree, SlotStore store, MemorySegment bytes, long offset, long length) {
         return TreeGrowth.create(tree, store, () -> tree.append(bytes, offset, length));

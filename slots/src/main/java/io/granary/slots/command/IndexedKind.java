@@ -1,7 +1,6 @@
 package io.granary.slots.command;
 
 import io.granary.slots.keyspace.Encoding;
-import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.PackedElement;
@@ -11,7 +10,7 @@ import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 
 /** A type whose values are always an {@link IndexTree}. A part of a value is a listpack with a number before each element. */
-public abstract class IndexedKind implements ValueKind {
+public abstract class IndexedKind extends TreeOnlyKind<IndexTree> {
 
     /** The number before the note of the tree, such as the cursor of an array. No element has this number. */
     public static final long NOTE = -1;
@@ -28,14 +27,8 @@ public abstract class IndexedKind implements ValueKind {
     }
 
     @Override
-    public final boolean arrivesAsTree(long length) {
-        return length > Listpack.EMPTY_BYTES;
-    }
-
-    @Override
-    public final long tree(SlotStore store, MemorySegment bytes, long listpack, long length) {
-        IndexTree tree = store.newTrees().indexed();
-        return TreeGrowth.create(tree, store, () -> add(tree, bytes, listpack));
+    protected final IndexTree treeOfType(Trees trees) {
+        return trees.indexed();
     }
 
     @Override
@@ -44,14 +37,6 @@ public abstract class IndexedKind implements ValueKind {
     }
 
     @Override
-    public final long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
-        IndexTree tree = store.newTrees().indexed();
-        long grown = TreeGrowth.openToAdd(tree, store, record, hash);
-        add(tree, bytes, listpack);
-        return grown;
-    }
-
-    /** Adds a valid listpack with a part of a value. */
     public final void add(IndexTree tree, MemorySegment bytes, long listpack) {
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {

@@ -25,6 +25,12 @@ public interface ValueDigest {
     /** Adds one of several strings of an element. */
     void part(MemorySegment bytes, long offset, long length);
 
+    /** Adds a text of ASCII characters as one of several strings of an element. */
+    default void part(String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+        part(MemorySegment.ofArray(bytes), 0, bytes.length);
+    }
+
     /** The number that stands for a score in this digest. */
     default double canonical(double score) {
         return score;

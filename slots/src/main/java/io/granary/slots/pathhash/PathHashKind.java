@@ -1,12 +1,10 @@
 package io.granary.slots.pathhash;
 
-import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
-import io.granary.slots.command.TreeGrowth;
+import io.granary.slots.command.TreeOnlyKind;
 import io.granary.slots.command.ValueDigest;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -20,7 +18,7 @@ import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 
 /** The path hash type, as the rest of the server uses it. A part of a path hash is a listpack of {@link PathEntry entries}. */
-public final class PathHashKind implements ValueKind {
+public final class PathHashKind extends TreeOnlyKind<ScoreTree> {
 
     /** The most bytes of an entry. */
     private static final long ENTRY_BYTES_MAX = Integer.MAX_VALUE - 64;
@@ -37,8 +35,7 @@ public final class PathHashKind implements ValueKind {
 
     @Override
     public void digest(SlotStore store, long record, ValueDigest digest) {
-        ScoreTree tree = store.newTrees().sortedSet();
-        tree.open(store, store.head(record));
+        ScoreTree tree = treeOf(store, record);
         tree.at(0);
         do {
             digest.ordered(tree.entry().memory(), tree.entry().memberOffset(), tree.entry().memberLength());
@@ -62,14 +59,8 @@ public final class PathHashKind implements ValueKind {
     // -- parts
 
     @Override
-    public boolean arrivesAsTree(long length) {
-        return length > Listpack.EMPTY_BYTES;
-    }
-
-    @Override
-    public long tree(SlotStore store, MemorySegment bytes, long listpack, long length) {
-        ScoreTree tree = store.newTrees().sortedSet();
-        return TreeGrowth.create(tree, store, () -> add(tree, bytes, listpack));
+    protected ScoreTree treeOfType(Trees trees) {
+        return trees.sortedSet();
     }
 
     @Override
@@ -78,14 +69,7 @@ public final class PathHashKind implements ValueKind {
     }
 
     @Override
-    public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
-        ScoreTree tree = store.newTrees().sortedSet();
-        long grown = TreeGrowth.openToAdd(tree, store, record, hash);
-        add(tree, bytes, listpack);
-        return grown;
-    }
-
-    private static void add(ScoreTree tree, MemorySegment bytes, long listpack) {
+    public void add(ScoreTree tree, MemorySegment bytes, long listpack) {
         PathHashValue value = new PathHashValue(SlotStore.NONE, tree);
         PathEntry entry = new PathEntry();
         PackedElement element = new PackedElement();

@@ -17,7 +17,6 @@ import io.granary.slots.tree.IdTree;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -80,10 +79,9 @@ public final class StreamKind implements ValueKind {
                 if (owned == null) {
                     continue;
                 }
-                byte[] count = owned.toString().getBytes(StandardCharsets.US_ASCII);
                 digest.part(name.memory(), name.offset(), name.length());
                 digest.part(owner.name().memory(), owner.name().offset(), owner.name().length());
-                digest.part(MemorySegment.ofArray(count), 0, count.length);
+                digest.part(owned.toString());
                 digest.endElement();
             }
         }
