@@ -51,6 +51,7 @@ public final class BloomTransferCommands {
 
     private static final long FILTER_BYTES_IN_REDIS = 64;
 
+    private static final CommandException UNKNOWN_FACT = new CommandException("Invalid information value");
     private static final CommandException ITERATOR_OF_SCANDUMP = new CommandException("Second argument must be numeric");
     private static final CommandException ITERATOR_OF_LOADCHUNK = new CommandException("ERR Second argument must be numeric");
 
@@ -92,20 +93,15 @@ public final class BloomTransferCommands {
             }
             return;
         }
-        for (Fact fact : Fact.ALL) {
-            if (call.is(2, fact.name())) {
-                // RESP2 has no name in front of a single value.
-                if (call.reply().resp3()) {
-                    call.reply().map(1);
-                    call.reply().status(fact.text);
-                } else {
-                    call.reply().array(1);
-                }
-                reply(call, header, fact);
-                return;
-            }
+        Fact fact = Arguments.named(call.request(), 2, Fact.ALL, UNKNOWN_FACT);
+        // RESP2 has no name in front of a single value.
+        if (call.reply().resp3()) {
+            call.reply().map(1);
+            call.reply().status(fact.text);
+        } else {
+            call.reply().array(1);
         }
-        throw new CommandException("Invalid information value");
+        reply(call, header, fact);
     }
 
     private static void reply(SlotCall call, ChainHeader header, Fact fact) {

@@ -1,5 +1,9 @@
 package io.granary.persistence.aof;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
+import io.granary.resp.CliText;
+import io.granary.resp.Frame;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,27 +35,23 @@ final class Words {
     private @Nullable List<String> split() {
         List<String> words = new ArrayList<>();
         while (true) {
-            while (at < line.length && isBlank(line[at])) {
+            while (at < line.length && isSpace(line[at])) {
                 at++;
             }
             if (at == line.length) {
                 return words;
             }
             word.reset();
-            while (at < line.length && !isBlank(line[at])) {
+            while (at < line.length && !isSpace(line[at])) {
                 byte b = line[at++];
                 if (b != '"' && b != '\'') {
                     word.write(b);
-                } else if (!quoted(b) || (at < line.length && !isBlank(line[at]))) {
+                } else if (!quoted(b) || (at < line.length && !isSpace(line[at]))) {
                     return null;
                 }
             }
             words.add(word.toString(StandardCharsets.UTF_8));
         }
-    }
-
-    private static boolean isBlank(byte b) {
-        return b == ' ' || (b >= '\t' && b <= '\r');
     }
 
     /** Reads up to the closing quote. Returns false if there is none. */
@@ -81,24 +81,13 @@ final class Words {
         }
     }
 
-    /** The word in the format of the manifest. */
+    /** The word in the format of the manifest. As in Redis, its escapes are those that redis-cli prints. */
     static String quoted(String word) {
         byte[] bytes = word.getBytes(StandardCharsets.UTF_8);
-        StringBuilder text = new StringBuilder("\"");
         boolean plain = bytes.length > 0;
         for (byte b : bytes) {
-            int index = MEANT.indexOf(b);
-            if (b == '\\' || b == '"') {
-                text.append('\\').append((char) b);
-            } else if (index >= 0) {
-                text.append('\\').append(ESCAPED.charAt(index));
-            } else if (b < ' ' || b == 0x7f) {
-                text.append(String.format("\\x%02x", b));
-            } else {
-                text.append((char) b);
-            }
             plain &= b > ' ' && b < 0x7f && b != '\\' && b != '"' && b != '\'';
         }
-        return plain ? word : text.append('"').toString();
+        return plain ? word : CliText.of(new Frame.Bulk(bytes));
     }
 }

@@ -1,6 +1,7 @@
 package io.granary.slots.command;
 
 import io.granary.resp.Request;
+import io.granary.slots.packed.Ascii;
 import io.granary.slots.packed.DoubleParser;
 import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 /** Parses the arguments of a request. Invalid arguments get the same errors as in Redis. */
 public final class Arguments {
 
-    private static final String SPACE = " \t\n\u000b\f\r";
     private static final int NUMBER_BYTES_MAX = 1 << 20;
     private static final int CURSOR_DIGITS_MAX = 20;
     private static final BigInteger CURSOR_END = BigInteger.ONE.shiftLeft(Long.SIZE);
@@ -165,7 +165,7 @@ public final class Arguments {
         byte[] copy = bytes.asSlice(offset, Math.min(length, NUMBER_BYTES_MAX)).toArray(ValueLayout.JAVA_BYTE);
         String text = new String(copy, StandardCharsets.ISO_8859_1);
         int at = 0;
-        while (at < text.length() && SPACE.indexOf(text.charAt(at)) >= 0) {
+        while (at < text.length() && Ascii.isSpace(text.charAt(at))) {
             at++;
         }
         boolean negative = at < text.length() && text.charAt(at) == '-';
@@ -176,7 +176,7 @@ public final class Arguments {
             at++;
         }
         String digits = text.substring(at);
-        if (digits.isEmpty() || digits.length() > CURSOR_DIGITS_MAX || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
+        if (digits.isEmpty() || digits.length() > CURSOR_DIGITS_MAX || !digits.chars().allMatch(Ascii::isDigit)) {
             throw refusal;
         }
         BigInteger value = new BigInteger(digits);

@@ -1,5 +1,6 @@
 package io.granary.slots.list;
 
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 
@@ -7,6 +8,8 @@ import io.granary.slots.command.SlotCall;
 enum ListEnd {
     LEFT("lpush", "lpop", "LPOP"),
     RIGHT("rpush", "rpop", "RPOP");
+
+    private static final ListEnd[] ALL = values();
 
     /** The keyspace events of a push and a pop. */
     final String pushed;
@@ -23,12 +26,6 @@ enum ListEnd {
 
     /** The end that argument {@code i} names: LEFT or RIGHT. */
     static ListEnd of(SlotCall call, int i) {
-        if (call.is(i, "LEFT")) {
-            return LEFT;
-        }
-        if (call.is(i, "RIGHT")) {
-            return RIGHT;
-        }
-        throw Errors.SYNTAX;
+        return Arguments.named(call.request(), i, ALL, Errors.SYNTAX);
     }
 }

@@ -11,7 +11,6 @@ public final class DoubleParser {
     /** The longest text that is parsed. No program writes a longer number. */
     private static final int TEXT_BYTES_MAX = 8192;
 
-    private static final String SPACE = " \t\n\u000b\f\r";
     private static final String DECIMAL = "0123456789.eE+-";
     private static final String HEXADECIMAL = "0123456789abcdefABCDEF.xXpP+-";
 
@@ -87,7 +86,7 @@ public final class DoubleParser {
             return Double.NaN;
         }
         int start = 0;
-        while (start < text.length() && SPACE.indexOf(text.charAt(start)) >= 0) {
+        while (start < text.length() && Ascii.isSpace(text.charAt(start))) {
             start++;
         }
         boolean negative = text.startsWith("-", start);
@@ -122,7 +121,7 @@ public final class DoubleParser {
         double value = parse(bytes, offset, length);
         boolean outOfRange = (Double.isInfinite(value) && hasDigit(bytes, offset, length, '0'))
                 || (value == 0 && hasDigit(bytes, offset, length, '1'));
-        return length == 0 || outOfRange || SPACE.indexOf(getByte(bytes, offset)) >= 0 ? Double.NaN : value;
+        return length == 0 || outOfRange || Ascii.isSpace(getByte(bytes, offset)) ? Double.NaN : value;
     }
 
     /** Whether there is a digit before the exponent. {@code least} is the lowest character that counts as a digit. */

@@ -46,6 +46,8 @@ public final class SortedSetPopCommands {
         MIN("ZPOPMIN", "zpopmin"),
         MAX("ZPOPMAX", "zpopmax");
 
+        private static final ScoreEnd[] ALL = values();
+
         final String command;
         final String event;
 
@@ -55,13 +57,7 @@ public final class SortedSetPopCommands {
         }
 
         static ScoreEnd of(SlotCall call, int arg) {
-            if (call.is(arg, "MIN")) {
-                return MIN;
-            }
-            if (call.is(arg, "MAX")) {
-                return MAX;
-            }
-            throw Errors.SYNTAX;
+            return Arguments.named(call.request(), arg, ALL, Errors.SYNTAX);
         }
     }
 

@@ -6,6 +6,7 @@ import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
+import static io.granary.slots.command.SlotCall.NO_EXPIRY;
 
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
@@ -45,8 +46,6 @@ public final class CounterCommands {
                 .doc("2.6.0", "O(1)", "Adds to a floating point number; a missing key counts as 0.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, ACCESS, UPDATE));
-
-    private static final long NO_EXPIRY = -1;
 
     private CounterCommands() {}
 

@@ -6,6 +6,7 @@ import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
+import static io.granary.slots.command.SlotCall.NO_EXPIRY;
 
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
@@ -36,7 +37,6 @@ public final class IncrexCommand {
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, ACCESS, UPDATE));
 
-    private static final long NO_EXPIRY = -1;
     private static final CommandException WRONG_BOUNDS = Errors.err("LBOUND can't be greater than UBOUND");
 
     private final SlotCall call;
@@ -50,7 +50,7 @@ public final class IncrexCommand {
     private boolean onlyIfPresent;
     private boolean onlyWithoutExpiry;
     private int expiryArg;
-    /** The new expiry if an option gives one, else {@link #NO_EXPIRY}. */
+    /** The new expiry if an option gives one, else {@link SlotCall#NO_EXPIRY}. */
     private long expiryMs = NO_EXPIRY;
 
     private IncrexCommand(SlotCall call) {

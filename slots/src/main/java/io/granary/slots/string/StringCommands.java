@@ -12,6 +12,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 import static io.granary.slots.command.KeyFlag.VARIABLE_FLAGS;
+import static io.granary.slots.command.SlotCall.NO_EXPIRY;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
@@ -97,8 +98,6 @@ public final class StringCommands {
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(OW, INSERT)
                 .deprecated("2.6.12", "`SET` with the `NX` argument"));
-
-    private static final long NO_EXPIRY = -1;
 
     private StringCommands() {}
 

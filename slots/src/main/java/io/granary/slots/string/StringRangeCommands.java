@@ -9,6 +9,7 @@ import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
+import static io.granary.slots.command.SlotCall.NO_EXPIRY;
 
 import io.granary.resp.Segments;
 import io.granary.slots.command.Command;
@@ -50,7 +51,6 @@ public final class StringRangeCommands {
                 .keys(RO, ACCESS)
                 .deprecated("2.0.0", "`GETRANGE`"));
 
-    private static final long NO_EXPIRY = -1;
     private static final byte[] EMPTY = {};
 
     private StringRangeCommands() {}

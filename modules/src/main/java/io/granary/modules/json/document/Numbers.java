@@ -2,6 +2,7 @@ package io.granary.modules.json.document;
 
 import static io.granary.slots.memory.Layouts.BYTE;
 
+import io.granary.resp.Decimal;
 import java.lang.foreign.MemorySegment;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +15,7 @@ import java.nio.charset.StandardCharsets;
  */
 final class Numbers {
 
-    /** The longest text of a double. */
+    /** The room for the text of a number. It includes the bytes after the digits that {@link Decimal} may overwrite. */
     static final int TEXT_BYTES_MAX = 32;
 
     /** Two decimals with at most this many digits are never the same double. */
@@ -97,13 +98,13 @@ final class Numbers {
             into.set(BYTE, next++, (byte) '-');
         }
         long number = Math.abs(digits);
-        int count = count(number);
+        int count = Decimal.length(number);
         int point = count + exponent;
         if (number == 0) {
             return write("0.0", into, next);
         }
         if (exponent >= 0 && point <= FULL_PLACES_MAX) {
-            next = zeros(digits(number, count, into, next), exponent, into);
+            next = zeros(Decimal.write(number, into, next), exponent, into);
             into.set(BYTE, next, (byte) '.');
             into.set(BYTE, next + 1, (byte) '0');
             return next + 2;
@@ -114,45 +115,16 @@ final class Numbers {
         if (point <= 0 && point > -FULL_ZEROS_MAX) {
             into.set(BYTE, next, (byte) '0');
             into.set(BYTE, next + 1, (byte) '.');
-            return digits(number, count, into, zeros(next + 2, -point, into));
+            return Decimal.write(number, into, zeros(next + 2, -point, into));
         }
-        next = count == 1 ? digits(number, 1, into, next) : digitsWithPoint(number, count, 1, into, next);
+        next = count == 1 ? Decimal.write(number, into, next) : digitsWithPoint(number, count, 1, into, next);
         into.set(BYTE, next++, (byte) 'e');
         return write(Integer.toString(point - 1), into, next);
     }
 
-    /** Writes the text of an integer. Returns the position after it. */
-    static long write(long integer, MemorySegment into, long at) {
-        if (integer == Long.MIN_VALUE) {
-            return write(Long.toString(integer), into, at);
-        }
-        if (integer < 0) {
-            into.set(BYTE, at, (byte) '-');
-        }
-        long number = Math.abs(integer);
-        return digits(number, count(number), into, integer < 0 ? at + 1 : at);
-    }
-
-    private static int count(long number) {
-        int count = 1;
-        for (long rest = number; rest >= 10; rest /= 10) {
-            count++;
-        }
-        return count;
-    }
-
-    private static long digits(long number, int count, MemorySegment into, long at) {
-        long rest = number;
-        for (int i = count - 1; i >= 0; i--) {
-            into.set(BYTE, at + i, (byte) ('0' + rest % 10));
-            rest /= 10;
-        }
-        return at + count;
-    }
-
     /** Writes digits with a point after the first {@code point} of them. */
     private static long digitsWithPoint(long number, int count, int point, MemorySegment into, long at) {
-        digits(number, count, into, at + 1);
+        Decimal.write(number, into, at + 1);
         for (int i = 0; i < point; i++) {
             into.set(BYTE, at + i, into.get(BYTE, at + i + 1));
         }

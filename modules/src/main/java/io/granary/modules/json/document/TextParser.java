@@ -1,6 +1,7 @@
 package io.granary.modules.json.document;
 
 import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.packed.Ascii.isDigit;
 
 import io.granary.slots.command.CommandException;
 import io.granary.slots.packed.NativeBytes;
@@ -252,10 +253,6 @@ public final class TextParser {
         } else {
             out.integer(negative ? -number : number);
         }
-    }
-
-    private static boolean isDigit(int character) {
-        return character >= '0' && character <= '9';
     }
 
     private void fraction(long first) {

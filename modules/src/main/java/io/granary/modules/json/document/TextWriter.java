@@ -3,6 +3,7 @@ package io.granary.modules.json.document;
 import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.resp.Decimal;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
@@ -171,7 +172,7 @@ public final class TextWriter {
             return;
         }
         long from = out.length();
-        out.resize(Numbers.write(value, out.resize(from + Numbers.TEXT_BYTES_MAX), from));
+        out.resize(Decimal.write(value, out.resize(from + Numbers.TEXT_BYTES_MAX), from));
     }
 
     private void number(Document document, long at) {

@@ -1,5 +1,7 @@
 package io.granary.modules.json.path;
 
+import static io.granary.slots.packed.Ascii.isDigit;
+
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.path.Condition.Operand;
@@ -178,7 +180,7 @@ public final class PathParser {
 
     private static boolean isNameCharacter(int character) {
         return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z')
-                || (character >= '0' && character <= '9') || (character != END && NAME_CHARACTERS.indexOf(character) >= 0);
+                || isDigit(character) || (character != END && NAME_CHARACTERS.indexOf(character) >= 0);
     }
 
     private Step nameOrAll() {
@@ -210,7 +212,7 @@ public final class PathParser {
                 names.add(string());
             } while (take(','));
             step = new Step.Names(names);
-        } else if (next == ':' || next == '-' || (next >= '0' && next <= '9')) {
+        } else if (next == ':' || next == '-' || isDigit(next)) {
             step = indexes();
         } else {
             throw unexpected("'*', '<number>[,<number>,...]', '<string>[,<string>,...]', ['start:end:steps'],"
@@ -252,7 +254,7 @@ public final class PathParser {
             at++;
         }
         int digits = at;
-        while (peek() >= '0' && peek() <= '9') {
+        while (isDigit(peek())) {
             at++;
         }
         if (at == digits || (at - digits > 1 && text[digits] == '0')) {
@@ -353,7 +355,7 @@ public final class PathParser {
         if (next == '"' || next == '\'') {
             byte[] string = string();
             into.string(Layouts.nativeCopy(string), 0, string.length);
-        } else if (next == '-' || (next >= '0' && next <= '9')) {
+        } else if (next == '-' || isDigit(next)) {
             number(into);
         } else if (take("true")) {
             into.bool(true);
@@ -396,7 +398,7 @@ public final class PathParser {
         }
         at++;
         int digits = at;
-        while (peek() >= '0' && peek() <= '9') {
+        while (isDigit(peek())) {
             at++;
         }
         if (at == digits) {

@@ -1,5 +1,7 @@
 package io.granary.modules.search.expression;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import io.granary.slots.command.CommandException;
 import io.granary.slots.packed.DoubleParser;
 import java.util.ArrayList;
@@ -66,7 +68,7 @@ final class ExpressionParser {
 
     /** The next character that is no space, or 0 at the end. */
     private char next() {
-        while (at < text.length() && (text.charAt(at) == ' ' || (text.charAt(at) >= '\t' && text.charAt(at) <= '\r'))) {
+        while (at < text.length() && isSpace(text.charAt(at))) {
             at++;
         }
         return at < text.length() ? text.charAt(at) : 0;

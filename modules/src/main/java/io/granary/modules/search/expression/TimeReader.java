@@ -1,5 +1,8 @@
 package io.granary.modules.search.expression;
 
+import static io.granary.slots.packed.Ascii.isDigit;
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -135,16 +138,12 @@ final class TimeReader {
         }
     }
 
-    private static boolean isSpace(char character) {
-        return character == ' ' || (character >= '\t' && character <= '\r');
-    }
-
     /** A number with at most so many digits; -1 if there is none between the two bounds. */
     private int number(int least, int most, int digits) {
         skipSpaces();
         int value = 0;
         int start = at;
-        while (at < text.length() && at < start + digits && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
+        while (at < text.length() && at < start + digits && isDigit(text.charAt(at))) {
             value = value * 10 + text.charAt(at++) - '0';
         }
         return at > start && value >= least && value <= most ? value : -1;
@@ -173,7 +172,7 @@ final class TimeReader {
 
     private boolean seconds() {
         int start = at;
-        while (at < text.length() && at < start + 12 && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
+        while (at < text.length() && at < start + 12 && isDigit(text.charAt(at))) {
             at++;
         }
         if (at == start) {

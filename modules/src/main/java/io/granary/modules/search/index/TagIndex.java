@@ -1,5 +1,7 @@
 package io.granary.modules.search.index;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.schema.Field;
@@ -96,10 +98,6 @@ final class TagIndex implements FieldIndex<List<String>> {
             end--;
         }
         return tag.substring(from, end);
-    }
-
-    private static boolean isSpace(char character) {
-        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 
     private String folded(String tag) {

@@ -1,5 +1,7 @@
 package io.granary.modules.search.query;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
 import java.util.Map;
@@ -131,10 +133,6 @@ final class QueryText {
             index++;
         }
         return index;
-    }
-
-    private static boolean isSpace(char character) {
-        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 
     // -- words and names

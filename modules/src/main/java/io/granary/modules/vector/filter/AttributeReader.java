@@ -1,6 +1,8 @@
 package io.granary.modules.vector.filter;
 
 import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.packed.Ascii.isDigit;
+import static io.granary.slots.packed.Ascii.isSpace;
 
 import io.granary.slots.packed.DoubleParser;
 import java.lang.foreign.MemorySegment;
@@ -36,7 +38,7 @@ final class AttributeReader {
     }
 
     private int afterSpaces() {
-        while (next() == ' ' || (next() >= '\t' && next() <= '\r')) {
+        while (isSpace(next())) {
             at++;
         }
         return next();
@@ -142,7 +144,7 @@ final class AttributeReader {
             case 't' -> word("true", Operand.of(true));
             case 'f' -> word("false", Operand.of(false));
             case 'n' -> word("null", Operand.Null.NULL);
-            default -> (first >= '0' && first <= '9') || first == '-' || first == '+' ? number() : null;
+            default -> isDigit(first) || first == '-' || first == '+' ? number() : null;
         };
     }
 
@@ -156,7 +158,7 @@ final class AttributeReader {
 
     private @Nullable Operand number() {
         long start = at;
-        while ((next() >= '0' && next() <= '9') || (next() != 0 && "+-.eE".indexOf(next()) >= 0)) {
+        while (isDigit(next()) || (next() != 0 && "+-.eE".indexOf(next()) >= 0)) {
             at++;
         }
         double number = at - start > Operand.NUMBER_CHARS_MAX ? Double.NaN : DoubleParser.parse(json, start, (int) (at - start));

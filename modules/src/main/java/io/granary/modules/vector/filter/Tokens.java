@@ -1,5 +1,8 @@
 package io.granary.modules.vector.filter;
 
+import static io.granary.slots.packed.Ascii.isDigit;
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,7 +13,6 @@ final class Tokens {
     record Field(String name) {}
 
     private static final String OPERATOR_SIGNS = "+-*%/!()<>=|&";
-    private static final String SPACES = " \t\n\u000b\f\r";
 
     private final String text;
     private final List<Object> tokens = new ArrayList<>();
@@ -35,17 +37,13 @@ final class Tokens {
     }
 
     private void skipSpaces() {
-        while (at < text.length() && SPACES.indexOf(text.charAt(at)) >= 0) {
+        while (at < text.length() && isSpace(text.charAt(at))) {
             at++;
         }
     }
 
     private ExpressionException error() {
         return new ExpressionException(at);
-    }
-
-    private static boolean isDigit(char character) {
-        return character >= '0' && character <= '9';
     }
 
     private static boolean isLetter(char character) {
