@@ -10,7 +10,6 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.hash.HashValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +84,7 @@ public final class DictionaryCommands {
         words.forEach((word, _, _) -> bytes[0] += WORD_BYTES + word.length());
         HeapRoom.require(bytes[0]);
         List<String> all = new ArrayList<>();
-        words.forEach((word, _, _) -> all.add(new String(word.toArray(), StandardCharsets.ISO_8859_1)));
+        words.forEach((word, _, _) -> all.add(word.text()));
         return all;
     }
 

@@ -3,7 +3,6 @@ package io.granary.persistence.aof;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -24,8 +23,7 @@ final class RequestBuffer implements AutoCloseable {
     }
 
     private RequestBuffer append(byte[] text) {
-        long at = bytes.length();
-        MemorySegment.copy(text, 0, bytes.resize(at + text.length), ValueLayout.JAVA_BYTE, at, text.length);
+        bytes.append(text);
         return this;
     }
 

@@ -1,6 +1,6 @@
 package io.granary.persistence.codec;
 
-import static io.granary.persistence.codec.Lz4Frame.INT;
+import static io.granary.slots.memory.Layouts.INT;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -3,8 +3,6 @@ package io.granary.persistence.codec;
 import static io.granary.persistence.codec.NativeLibrary.call;
 
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * The constants and the checksum of the frame format of LZ4. The native build of lz4-java has only the functions for single blocks, and its
@@ -19,8 +17,6 @@ import java.nio.ByteOrder;
  * @see <a href="https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md">LZ4 Frame Format Description</a>
  */
 final class Lz4Frame {
-
-    static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     static final int MAGIC = 0x184D2204;
     static final int FLAGS_AT = 4;

@@ -35,12 +35,7 @@ final class EntryOrder {
     static void forEach(MemorySegment listpack, int step, NativeSort.Order order, LongConsumer visitor) {
         long count = Listpack.count(listpack, 0) / step;
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment places = arena.allocate(ValueLayout.JAVA_LONG, Math.max(1, count));
-            long at = Listpack.first(0);
-            for (long i = 0; i < count; i++) {
-                places.setAtIndex(ValueLayout.JAVA_LONG, i, at);
-                at = Listpack.skip(listpack, at, step);
-            }
+            MemorySegment places = Listpack.places(listpack, count, step, arena);
             NativeSort.sort(places, count, order);
             for (long i = 0; i < count; i++) {
                 visitor.accept(places.getAtIndex(ValueLayout.JAVA_LONG, i));

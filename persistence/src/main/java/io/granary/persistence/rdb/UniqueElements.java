@@ -1,7 +1,6 @@
 package io.granary.persistence.rdb;
 
 import io.granary.resp.Segments;
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
@@ -34,7 +33,7 @@ final class UniqueElements {
                 key.read(memory, at);
                 long place = hash(key) & (places - 1);
                 for (long taken; (taken = table.getAtIndex(ValueLayout.JAVA_LONG, place)) != 0; place = (place + 1) & (places - 1)) {
-                    if (equal(key, other.read(memory, taken))) {
+                    if (other.read(memory, taken).isEqual(key.bytes(), key.offset(), key.length())) {
                         return false;
                     }
                 }
@@ -50,9 +49,5 @@ final class UniqueElements {
             hash = (hash ^ Segments.getByte(key.bytes(), key.offset() + i)) * MULTIPLIER;
         }
         return hash ^ hash >>> 32;
-    }
-
-    private static boolean equal(PackedElement one, PackedElement other) {
-        return one.length() == other.length() && Layouts.equal(one.bytes(), one.offset(), other.bytes(), other.offset(), one.length());
     }
 }

@@ -6,7 +6,6 @@ import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.PackedElement;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,7 @@ record ElementNumber(@Nullable ExtendedDouble finite, double other) {
         if (element.length() >= ExtendedDouble.TEXT_BYTES_MAX) {
             return null;
         }
-        String text = new String(element.toArray(), StandardCharsets.ISO_8859_1);
+        String text = element.text();
         return switch (ExtendedDouble.parse(text)) {
             case ExtendedDouble.Finite(ExtendedDouble value) -> finite(asRedisStores(text, value));
             case ExtendedDouble.Infinite _ ->

@@ -1,13 +1,12 @@
 package io.granary.slots.command;
 
 import io.granary.resp.Request;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Ascii;
 import io.granary.slots.packed.DoubleParser;
 import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -162,8 +161,7 @@ public final class Arguments {
             }
             return value;
         }
-        byte[] copy = bytes.asSlice(offset, Math.min(length, NUMBER_BYTES_MAX)).toArray(ValueLayout.JAVA_BYTE);
-        String text = new String(copy, StandardCharsets.ISO_8859_1);
+        String text = Layouts.text(bytes, offset, Math.min(length, NUMBER_BYTES_MAX));
         int at = 0;
         while (at < text.length() && Ascii.isSpace(text.charAt(at))) {
             at++;

@@ -1,7 +1,7 @@
 package io.granary.slots.command;
 
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,9 +17,7 @@ public final class ChangedFields {
     public void add(MemorySegment source, long offset, int length) {
         bytes += length + Long.BYTES;
         if (bytes <= BYTES_MAX) {
-            byte[] field = new byte[length];
-            MemorySegment.copy(source, ValueLayout.JAVA_BYTE, offset, field, 0, length);
-            fields.add(field);
+            fields.add(Layouts.toArray(source, offset, length));
         }
     }
 

@@ -43,12 +43,7 @@ final class GeoMatches implements AutoCloseable {
     /** Ends the search. Afterwards, the matches can be sorted and read. */
     void end() {
         matches.end();
-        places = arena.allocate(ValueLayout.JAVA_LONG, Math.max(1, count()));
-        long at = Listpack.first(0);
-        for (long i = 0; i < count(); i++) {
-            places.setAtIndex(ValueLayout.JAVA_LONG, i, at);
-            at = Listpack.skip(bytes.segment(), at, STEP);
-        }
+        places = Listpack.places(bytes.segment(), count(), STEP, arena);
     }
 
     /** Puts the nearest or the farthest matches first. Only so many of them may be read afterwards. */

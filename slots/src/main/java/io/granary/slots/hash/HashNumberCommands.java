@@ -115,11 +115,9 @@ public final class HashNumberCommands {
     }
 
     private static ExtendedDouble floatIn(PackedElement value) {
-        if (value.length() < ExtendedDouble.TEXT_BYTES_MAX) {
-            String text = new String(value.toArray(), StandardCharsets.ISO_8859_1);
-            if (ExtendedDouble.parse(text) instanceof ExtendedDouble.Finite(ExtendedDouble number)) {
-                return number;
-            }
+        if (value.length() < ExtendedDouble.TEXT_BYTES_MAX
+                && ExtendedDouble.parse(value.text()) instanceof ExtendedDouble.Finite(ExtendedDouble number)) {
+            return number;
         }
         throw Errors.err("hash value is not a float");
     }

@@ -54,12 +54,7 @@ final class SortedElements implements AutoCloseable {
     /** Ends the list. Afterwards, the elements can be sorted and read. */
     void end() {
         entries.end();
-        places = arena.allocate(ValueLayout.JAVA_LONG, Math.max(1, count()));
-        long at = Listpack.first(0);
-        for (long i = 0; i < count(); i++) {
-            places.setAtIndex(ValueLayout.JAVA_LONG, i, at);
-            at = Listpack.skip(bytes.segment(), at, STEP);
-        }
+        places = Listpack.places(bytes.segment(), count(), STEP, arena);
     }
 
     /** Sorts by weights that are numbers, and elements with the same weight by their bytes. */

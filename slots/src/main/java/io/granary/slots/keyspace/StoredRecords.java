@@ -1,7 +1,5 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-
 import io.granary.slots.compression.Dictionaries;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
@@ -192,16 +190,12 @@ abstract sealed class StoredRecords implements CellOwner permits CompressedRecor
 
     /** A copy of the key. */
     public final byte[] key(long record) {
-        byte[] copy = new byte[keyLength(record)];
-        MemorySegment.copy(memory, BYTE, keyOffset(record), copy, 0, copy.length);
-        return copy;
+        return Layouts.toArray(memory, keyOffset(record), keyLength(record));
     }
 
     /** A copy of the value. */
     public final byte[] value(long record) {
-        byte[] copy = new byte[Math.toIntExact(valueLength(record))];
-        MemorySegment.copy(memory, BYTE, valueOffset(record), copy, 0, copy.length);
-        return copy;
+        return Layouts.toArray(memory, valueOffset(record), Math.toIntExact(valueLength(record)));
     }
 
     /** The expiry as unix time in milliseconds, or -1. */

@@ -10,6 +10,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 
 /**
  * The format of numbers in native memory (little-endian, at any address), and fast methods to copy and compare short sequences of
@@ -20,6 +21,7 @@ public final class Layouts {
     public static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     public static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     public static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+    public static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /** Up to this number of bytes, a loop over longs is faster than a bulk copy. */
     private static final int SHORT_COPY = 128;
@@ -31,6 +33,18 @@ public final class Layouts {
         MemorySegment copy = Arena.ofAuto().allocate(Math.max(1, bytes.length));
         MemorySegment.copy(bytes, 0, copy, BYTE, 0, bytes.length);
         return copy;
+    }
+
+    /** Copies bytes to the Java heap. */
+    public static byte[] toArray(MemorySegment bytes, long offset, int length) {
+        byte[] copy = new byte[length];
+        MemorySegment.copy(bytes, BYTE, offset, copy, 0, length);
+        return copy;
+    }
+
+    /** Bytes as text with one character for each byte. */
+    public static String text(MemorySegment bytes, long offset, int length) {
+        return new String(toArray(bytes, offset, length), StandardCharsets.ISO_8859_1);
     }
 
     /** The eight bytes at an offset. Zeros stand for those after the end of the segment. */

@@ -2,9 +2,8 @@ package io.granary.slots.packed;
 
 import static io.granary.resp.Segments.getByte;
 
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 
 /** Parses doubles as C's {@code strtod} does. Redis uses this function for scores, distances, weights and bounds. */
 public final class DoubleParser {
@@ -75,9 +74,7 @@ public final class DoubleParser {
         if (length > TEXT_BYTES_MAX) {
             return Double.NaN;
         }
-        byte[] text = new byte[length];
-        MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, offset, text, 0, length);
-        return parse(new String(text, StandardCharsets.ISO_8859_1));
+        return parse(Layouts.text(bytes, offset, length));
     }
 
     /** As {@link #parse(MemorySegment, long, int)}, for a text with one character for each byte. */

@@ -11,7 +11,9 @@ import static io.granary.resp.Segments.setShort;
 
 import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 
 /**
  * The format of a listpack: a sequence of strings and integers that can be read in both directions. Source: listpack.c of Redis.
@@ -308,6 +310,21 @@ public final class Listpack {
             at = next(memory, at);
         }
         return at;
+    }
+
+    /**
+     * The offsets of the entries of a listpack, as numbers that a caller can sort. The listpack begins at offset 0.
+     *
+     * @param step the number of elements of each entry
+     */
+    public static MemorySegment places(MemorySegment listpack, long entries, int step, Arena arena) {
+        MemorySegment places = arena.allocate(ValueLayout.JAVA_LONG, Math.max(1, entries));
+        long at = first(0);
+        for (long i = 0; i < entries; i++) {
+            places.setAtIndex(ValueLayout.JAVA_LONG, i, at);
+            at = skip(listpack, at, step);
+        }
+        return places;
     }
 
     // -- writing one element

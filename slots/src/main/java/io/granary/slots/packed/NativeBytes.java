@@ -2,6 +2,7 @@ package io.granary.slots.packed;
 
 import io.granary.resp.Segments;
 import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MappedMemory;
 import io.granary.slots.memory.SpilledBuffers;
 import java.lang.foreign.Arena;
@@ -9,7 +10,6 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
-import java.nio.charset.StandardCharsets;
 
 /** A string in native memory that grows when data is appended. It can be cleared and filled again. Only one thread may use it. */
 public final class NativeBytes implements AutoCloseable {
@@ -85,8 +85,7 @@ public final class NativeBytes implements AutoCloseable {
 
     /** The string as text with one character for each byte, cut off after {@code max} characters. */
     public String text(int max) {
-        byte[] bytes = segment.asSlice(0, Math.min(length, max)).toArray(ValueLayout.JAVA_BYTE);
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+        return Layouts.text(segment, 0, (int) Math.min(length, max));
     }
 
     public void clear() {
@@ -117,6 +116,11 @@ public final class NativeBytes implements AutoCloseable {
     public void append(MemorySegment source, long offset, long count) {
         long behind = length;
         Segments.copy(source, offset, resize(behind + count), behind, count);
+    }
+
+    public void append(byte[] source) {
+        long behind = length;
+        MemorySegment.copy(source, 0, resize(behind + source.length), ValueLayout.JAVA_BYTE, behind, source.length);
     }
 
     /** Receives the next bytes of a string. */

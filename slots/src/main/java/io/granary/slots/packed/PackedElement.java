@@ -116,6 +116,11 @@ public final class PackedElement {
         return arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes, ValueLayout.JAVA_BYTE, offset, length);
     }
 
+    /** The bytes as text with one character for each byte. */
+    public String text() {
+        return Layouts.text(bytes(), offset(), length());
+    }
+
     /** A copy of the bytes. */
     public byte[] toArray() {
         write();

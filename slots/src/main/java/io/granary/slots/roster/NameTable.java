@@ -2,8 +2,7 @@ package io.granary.slots.roster;
 
 import static io.granary.slots.roster.TableMemory.NONE;
 
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
+import io.granary.slots.memory.Layouts;
 import java.util.function.LongConsumer;
 
 /** A map from names to cells. A cell has a header, the caller's fields, and the name, padded to a multiple of 8 bytes. */
@@ -81,9 +80,7 @@ public final class NameTable {
 
     /** A copy of a cell's name. */
     public Name name(long cell) {
-        byte[] bytes = new byte[nameLength(cell)];
-        MemorySegment.copy(memory.segment(), ValueLayout.JAVA_BYTE, nameAddress(cell), bytes, 0, bytes.length);
-        return new Name(bytes, cells.hash(cell));
+        return new Name(Layouts.toArray(memory.segment(), nameAddress(cell), nameLength(cell)), cells.hash(cell));
     }
 
     /** See {@link CellTable#scan}. */

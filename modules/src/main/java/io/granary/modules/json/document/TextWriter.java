@@ -105,8 +105,7 @@ public final class TextWriter {
 
     private void append(byte[] bytes) {
         if (bytes.length > 0) {
-            long at = out.length();
-            MemorySegment.copy(bytes, 0, out.resize(at + bytes.length), BYTE, at, bytes.length);
+            out.append(bytes);
         }
     }
 

@@ -69,12 +69,11 @@ final class Utf8 {
     }
 
     static void append(int character, NativeBytes into) {
-        long at = into.length();
         if (character < TWO_BYTES_MIN) {
+            long at = into.length();
             into.resize(at + 1).set(BYTE, at, (byte) character);
-            return;
+        } else {
+            into.append(Character.toString(character).getBytes(StandardCharsets.UTF_8));
         }
-        byte[] bytes = Character.toString(character).getBytes(StandardCharsets.UTF_8);
-        MemorySegment.copy(bytes, 0, into.resize(at + bytes.length), BYTE, at, bytes.length);
     }
 }

@@ -56,8 +56,7 @@ public record Catalog(Map<String, Definition> indexes, Map<String, String> alias
         Catalog catalog = new Catalog(new TreeMap<>(), new TreeMap<>(), new HashMap<>());
         HashValue hash = hash(store, key);
         if (hash != null) {
-            hash.forEach((field, value, _) -> catalog.add(
-                    new String(field.toArray(), StandardCharsets.ISO_8859_1), new String(value.toArray(), StandardCharsets.ISO_8859_1)));
+            hash.forEach((field, value, _) -> catalog.add(field.text(), value.text()));
         }
         return catalog;
     }

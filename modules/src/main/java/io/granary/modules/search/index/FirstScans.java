@@ -1,5 +1,6 @@
 package io.granary.modules.search.index;
 
+import io.granary.slots.memory.Layouts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -73,7 +74,7 @@ final class FirstScans {
             List<String> found = new ArrayList<>();
             next = keys.scan(next, KEYS_OF_A_STEP, (store, record) -> {
                 if (index.covers(store.memory(), store.keyOffset(record), store.keyLength(record))) {
-                    found.add(IndexedKeys.name(store.memory(), store.keyOffset(record), store.keyLength(record)));
+                    found.add(Layouts.text(store.memory(), store.keyOffset(record), store.keyLength(record)));
                 }
             });
             looked += KEYS_OF_A_STEP;

@@ -446,7 +446,7 @@ public final class Index implements AutoCloseable {
             cursor = indexed.scan(cursor, SCANNED_KEYS, (store, record) -> {
                 if ((slots == null || slots.contains(store.slot()))
                         && hasPrefix(store.memory(), store.keyOffset(record), store.keyLength(record))) {
-                    found.add(IndexedKeys.name(store.memory(), store.keyOffset(record), store.keyLength(record)));
+                    found.add(Layouts.text(store.memory(), store.keyOffset(record), store.keyLength(record)));
                 }
             });
             found.removeIf(key -> !updates.accepts(key, nowMs));

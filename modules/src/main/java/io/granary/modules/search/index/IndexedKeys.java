@@ -2,19 +2,10 @@ package io.granary.modules.search.index;
 
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StoreVisitor;
-import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 
 /** The keys that indexes can have: those of one slot, or those of all slots of a node. */
 interface IndexedKeys {
-
-    /** A copy of the name of a key. Each character is a byte. */
-    static String name(MemorySegment key, long offset, int length) {
-        byte[] bytes = new byte[length];
-        MemorySegment.copy(key, Layouts.BYTE, offset, bytes, 0, length);
-        return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
 
     /** The definitions of the indexes. */
     Catalog catalog();

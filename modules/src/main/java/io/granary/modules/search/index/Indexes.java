@@ -9,6 +9,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.KeyFollower;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -201,7 +202,7 @@ public final class Indexes implements KeyFollower {
         }
         for (Index index : byPrefix.candidates(key, offset, length)) {
             if (index.covers(key, offset, length)) {
-                String name = IndexedKeys.name(key, offset, length);
+                String name = Layouts.text(key, offset, length);
                 if (latest.isOf(name)) {
                     latest.repeat();
                 } else {
@@ -222,7 +223,7 @@ public final class Indexes implements KeyFollower {
             takeLatest(null);
             return;
         }
-        String name = IndexedKeys.name(key, offset, length);
+        String name = Layouts.text(key, offset, length);
         takeLatest(name);
         if (changes.contains(name) || replacement.isRunning()) {
             changed(key, offset, length);

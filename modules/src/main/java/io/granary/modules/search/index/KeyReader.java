@@ -296,7 +296,7 @@ public final class KeyReader {
 
     private static String latin(PackedElement element) {
         requireRoom(element.length());
-        return new String(element.toArray(), StandardCharsets.ISO_8859_1);
+        return element.text();
     }
 
     /** A longer value would need too much of the heap. */

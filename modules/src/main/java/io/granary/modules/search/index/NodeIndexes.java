@@ -7,6 +7,7 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StoreVisitor;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -75,7 +76,7 @@ public final class NodeIndexes implements AutoCloseable {
             for (MemorySegment prefix : prefixes.candidates(key, offset, length)) {
                 long size = prefix.byteSize();
                 if (length >= size && MemorySegment.mismatch(key, offset, offset + size, prefix, 0, size) < 0) {
-                    note(IndexedKeys.name(key, offset, length));
+                    note(Layouts.text(key, offset, length));
                     if (SlotStore.EVICTED.equals(event)) {
                         keysAreEvicted = true;
                     }

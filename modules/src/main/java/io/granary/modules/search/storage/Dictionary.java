@@ -150,9 +150,7 @@ public final class Dictionary {
     }
 
     public String name(int number) {
-        byte[] bytes = new byte[length(number)];
-        MemorySegment.copy(segment, BYTE, offset(number), bytes, 0, bytes.length);
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+        return Layouts.text(segment, offset(number), length(number));
     }
 
     /** Sorts numbers by the bytes of their names, which stay outside the heap. */

@@ -43,7 +43,7 @@ record Suggestion(byte[] text, double score, byte @Nullable [] payload) {
 
     private static String text(PackedElement value) {
         requireHeap(value.length());
-        return new String(value.toArray(), StandardCharsets.ISO_8859_1);
+        return value.text();
     }
 
     /** Throws the error for the client unless the heap has room for the copies of a text. */

@@ -19,7 +19,6 @@ import io.granary.slots.hash.LiveFields;
 import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.List;
 
 /**
@@ -76,8 +75,7 @@ public final class SuggestionCommands {
             earlier = Suggestion.payloadIn(hash.value());
         }
         byte[] value = Suggestion.value(score, payload == 0 ? earlier : request.toBytes(payload));
-        MemorySegment bytes = call.scratch(value.length);
-        MemorySegment.copy(value, 0, bytes, ValueLayout.JAVA_BYTE, 0, value.length);
+        MemorySegment bytes = call.scratchCopy(value);
         hash.expect(1, Math.max(value.length, request.length(2)), call.settings().limits());
         try {
             hash.put(request.bytes(), request.offset(2), request.length(2), bytes, 0, value.length, HashValue.NO_EXPIRY,

@@ -4,6 +4,7 @@ import static io.granary.slots.memory.Layouts.BYTE;
 
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.storage.Dictionary;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
@@ -70,9 +71,7 @@ public interface TermMatcher {
     }
 
     static String word(MemorySegment words, long offset, int length) {
-        byte[] bytes = new byte[length];
-        MemorySegment.copy(words, BYTE, offset, bytes, 0, length);
-        return new String(bytes, StandardCharsets.UTF_8);
+        return new String(Layouts.toArray(words, offset, length), StandardCharsets.UTF_8);
     }
 
     /** An asterisk first stands for nothing, and for one more character each time that the rest does not match. */

@@ -1,5 +1,6 @@
 package io.granary.modules.search.vector;
 
+import static io.granary.slots.memory.Layouts.FLOAT;
 import static io.granary.slots.memory.Layouts.INT;
 
 import io.granary.modules.search.schema.VectorForm;
@@ -27,7 +28,6 @@ import java.util.List;
  */
 public final class FlatVectors implements Vectors {
 
-    private static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfDouble DOUBLE = ValueLayout.JAVA_DOUBLE_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final VectorForm form;

@@ -238,9 +238,7 @@ public final class SavedLinks {
         }
 
         String key() {
-            byte[] bytes = new byte[file.get(INT, at + KEY_LENGTH)];
-            MemorySegment.copy(file, BYTE, at + KEY, bytes, 0, bytes.length);
-            return new String(bytes, StandardCharsets.ISO_8859_1);
+            return Layouts.text(file, at + KEY, file.get(INT, at + KEY_LENGTH));
         }
 
         int layer() {

@@ -1,15 +1,12 @@
 package io.granary.modules.vector.graph;
 
+import static io.granary.slots.memory.Layouts.FLOAT;
 import static io.granary.slots.memory.Layouts.INT;
 
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /** A vector of floats. */
 final class FloatProbe extends Probe {
-
-    private static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private static final float ERROR = 1e-5f;
 

@@ -1,13 +1,11 @@
 package io.granary.modules.vector.graph;
 
+import static io.granary.slots.memory.Layouts.FLOAT;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /** The dot product of a vector in the heap and one in a segment. */
 public final class FloatProduct {
-
-    private static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private FloatProduct() {}
 
