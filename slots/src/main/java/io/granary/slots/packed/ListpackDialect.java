@@ -82,14 +82,9 @@ public enum ListpackDialect {
     private long translateTail(MemorySegment memory, long tail, NativeBytes into) {
         long group = this == PADDED ? tail : tail + 1;
         if (this == PADDED) {
-            append(0, into);
+            into.appendByte(0);
         }
-        append(Segments.getByte(memory, group) ^ 0x80, into);
+        into.appendByte(Segments.getByte(memory, group) ^ 0x80);
         return group + 1;
-    }
-
-    private static void append(int value, NativeBytes into) {
-        long at = into.length();
-        Segments.setByte(into.resize(at + 1), at, (byte) value);
     }
 }

@@ -123,6 +123,12 @@ public final class NativeBytes implements AutoCloseable {
         MemorySegment.copy(source, 0, resize(behind + source.length), ValueLayout.JAVA_BYTE, behind, source.length);
     }
 
+    /** Appends the lowest eight bits of a number. */
+    public void appendByte(int value) {
+        long behind = length;
+        Segments.setByte(resize(behind + 1), behind, (byte) value);
+    }
+
     /** Receives the next bytes of a string. */
     @FunctionalInterface
     public interface Pieces {

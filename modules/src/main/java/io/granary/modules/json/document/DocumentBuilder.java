@@ -72,8 +72,7 @@ public final class DocumentBuilder {
 
     private void form(int form) {
         count();
-        long at = out.length();
-        out.resize(at + 1).set(BYTE, at, (byte) form);
+        out.appendByte(form);
     }
 
     // -- values

@@ -117,9 +117,8 @@ final class DuplicateMembers {
         // The first pass marks the members to remove, because moving one would overwrite names that are still compared.
         try (NativeBytes marks = new NativeBytes()) {
             for (long at = first; at < end; at = document.end(document.end(at))) {
-                long mark = marks.length();
                 boolean last = (names.get(LONG, entry(names, entries, hash(at), at)) & POSITION) == at;
-                marks.resize(mark + 1).set(BYTE, mark, (byte) (last ? 1 : 0));
+                marks.appendByte(last ? 1 : 0);
             }
             long member = 0;
             for (long at = first; at < end; member++) {

@@ -59,7 +59,7 @@ public final class TextWriter {
 
     /** Begins an array or object that does not come from a document. */
     public void begin(char bracket) {
-        character(bracket);
+        out.appendByte(bracket);
         depth++;
     }
 
@@ -69,7 +69,7 @@ public final class TextWriter {
             whenFull.run();
         }
         if (!first) {
-            character(',');
+            out.appendByte(',');
         }
         line();
     }
@@ -81,7 +81,7 @@ public final class TextWriter {
     }
 
     private void colon() {
-        character(':');
+        out.appendByte(':');
         append(layout.space);
     }
 
@@ -91,7 +91,7 @@ public final class TextWriter {
         if (!empty) {
             line();
         }
-        character(bracket);
+        out.appendByte(bracket);
     }
 
     private void line() {
@@ -107,11 +107,6 @@ public final class TextWriter {
         if (bytes.length > 0) {
             out.append(bytes);
         }
-    }
-
-    private void character(char character) {
-        long at = out.length();
-        out.resize(at + 1).set(BYTE, at, (byte) character);
     }
 
     // -- values
@@ -193,9 +188,9 @@ public final class TextWriter {
         long from = out.length();
         out.resize(from + document.textLength() + 2);
         out.resize(from);
-        character('"');
+        out.appendByte('"');
         document.passText(at, this::escaped);
-        character('"');
+        out.appendByte('"');
     }
 
     private void text(MemorySegment bytes, long offset, long length) {
@@ -211,7 +206,7 @@ public final class TextWriter {
         }
         out.resize(from + 1);
         escaped(bytes, offset, length);
-        character('"');
+        out.appendByte('"');
     }
 
     private void escaped(MemorySegment bytes, long offset, long length) {

@@ -70,8 +70,7 @@ final class Utf8 {
 
     static void append(int character, NativeBytes into) {
         if (character < TWO_BYTES_MIN) {
-            long at = into.length();
-            into.resize(at + 1).set(BYTE, at, (byte) character);
+            into.appendByte(character);
         } else {
             into.append(Character.toString(character).getBytes(StandardCharsets.UTF_8));
         }
