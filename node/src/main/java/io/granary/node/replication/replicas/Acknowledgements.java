@@ -109,7 +109,16 @@ public final class Acknowledgements {
      * Does not wait for a replica that has been silent for {@value #SILENT_SECONDS} seconds. Must not be called on an event loop.
      */
     public boolean awaitAll(long timeoutMs) {
-        long written = offset.getAsLong();
+        return awaitAll(end(), timeoutMs);
+    }
+
+    /** The present end of the log. */
+    public long end() {
+        return offset.getAsLong();
+    }
+
+    /** As {@link #awaitAll(long)}, up to an offset. A caller that repeats the wait needs this, because each wait extends the log. */
+    public boolean awaitAll(long written, long timeoutMs) {
         if (allReached(written)) {
             return true;
         }

@@ -91,10 +91,11 @@ final class Decision {
 
     /** Waits until every later owner of the slot will know the decision. */
     private void awaitReplicas(FollowPlan plan) throws IOException {
+        long decided = services.acknowledgements().end();
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
                 // the lease is checked second, because the wait also ends when a replica leaves to replace this node
-                boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
+                boolean safe = services.acknowledgements().awaitAll(decided, REPLICAS_MS) && commands.holdsLease();
                 // checked last, because a node that stops has no replicas any more for which it would wait
                 if (!isRunner(plan)) {
                     throw new IOException("this node has failed; another one completes the take-over or undoes it");

@@ -242,6 +242,19 @@ class HiddenTakeOverTest {
         }
     }
 
+    /** The round trip is longer than each wait of the runner for an acknowledgement. */
+    @Simulated
+    void aTakeOverEndsAlthoughTheReplicaOfTheRunnerIsFarAway() {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            machines.heal();
+            await().atMost(LONG).pollInterval(POLL).until(() -> ask(cluster.node(0), "WAIT", "1", "100").equals("1"));
+            machines.node(3).host().delayMs(2 * DELAY_MS);
+            Pause.ms(SILENT_MS);
+
+            assertThat(ask(cluster.node(0), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"sourceRefusesWrites\":true");
+        }
+    }
+
     @Simulated
     void aRunnerThatHasRestartedTakesOverWithoutItsReplica() {
         try (SourceNode source = SourceNode.start();
