@@ -117,7 +117,7 @@ final class FollowingCommand implements Callable<Integer> {
                 ? "That site gets no more changes." : "This site accepts writes then, and nothing keeps that site from doing so, too.")
                 + " For a new pair, the standby has to be empty.");
         follower.stop(false);
-        options.screen().print(Map.of("ok", true, "source", pair.other()));
+        options.screen().print(ImmutableMap.of("ok", true, "source", pair.other()));
         options.screen().say("The cluster belongs to no pair any more. To end the login of the other site: ACL DELUSER "
                 + SharedUsers.PAIR);
         return ExitCode.OK;

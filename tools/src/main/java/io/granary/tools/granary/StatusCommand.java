@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -226,7 +227,7 @@ final class StatusCommand implements Callable<Integer> {
         Survival.of(survey).ifPresent(survival -> facts.put("survives", survival.facts()));
         Blackout.of(survey).ifPresent(blackout -> facts.put("power_cut", blackout.facts()));
         SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
-        differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(
+        differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> ImmutableMap.of(
                 "item", difference.item(), "nodes", difference.nodes().stream().map(Address::toString).toList())).toList()));
         return facts;
     }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Replies;
@@ -218,7 +219,7 @@ final class UndoCommand implements Callable<Integer> {
         statuses.stream().filter(Status::isRefused)
                 .forEach(status -> options.screen().warn("granary: node " + status.node() + ": " + status.problem()));
         options.screen().say(Table.counted(deleted, "deleted key", "deleted keys") + " can come back");
-        options.screen().print(Map.of("ok", true, "deleted", deleted));
+        options.screen().print(ImmutableMap.of("ok", true, "deleted", deleted));
         return ExitCode.OK;
     }
 

@@ -140,10 +140,11 @@ final class UpgradeCommand implements Callable<Integer> {
         for (NodeReport each : nodes) {
             String line = command.lineFor(each.address());
             table.row(each.address().toString(), each.role(), each.build(), line);
-            facts.add(Map.of("node", each.address().toString(), "role", each.self().role(), "version", each.version(), "command", line));
+            facts.add(ImmutableMap.of(
+                    "node", each.address().toString(), "role", each.self().role(), "version", each.version(), "command", line));
         }
         options.screen().print(table);
-        options.screen().print(Map.of("ok", true, "steps", facts));
+        options.screen().print(ImmutableMap.of("ok", true, "steps", facts));
     }
 
     private void tell(Survey survey) {
@@ -186,7 +187,7 @@ final class UpgradeCommand implements Callable<Integer> {
         public void tookOver(Failover.Outcome outcome) {
             options.screen().say(String.format(Locale.ROOT, "%s is primary in place of %s (%.2f s)", outcome.successor().address(),
                     outcome.former().address(), outcome.seconds()));
-            failovers.add(Map.of("node", outcome.successor().address().toString(), "former", outcome.former().address().toString(),
+            failovers.add(ImmutableMap.of("node", outcome.successor().address().toString(), "former", outcome.former().address().toString(),
                     "seconds", outcome.seconds()));
         }
     }

@@ -1,8 +1,8 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,7 +27,7 @@ final class VersionCommand implements Callable<Integer> {
     public Integer call() {
         Screen screen = output.screen(spec);
         screen.say(TEXT);
-        screen.print(Map.of("version", Version.GRANARY, "commit", Build.COMMIT));
+        screen.print(ImmutableMap.of("version", Version.GRANARY, "commit", Build.COMMIT));
         return ExitCode.OK;
     }
 }
