@@ -149,12 +149,17 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         Outbox outbox = outboxes.get(destination);
         if (outbox == null && !missing.contains(destination)) {
             Connection connection = Connection.open(destination.owner().address(), access);
-            if (select(connection, destination)) {
-                outbox = new Outbox(connection, destination.owner(), KeyChoice.forClients(database), present, refusals, memory);
-                outboxes.put(destination, outbox);
-            } else {
-                missing.add(destination);
-                connection.close();
+            try {
+                if (select(connection, destination)) {
+                    outbox = new Outbox(connection, destination.owner(), KeyChoice.forClients(database), present, refusals, memory);
+                    outboxes.put(destination, outbox);
+                } else {
+                    missing.add(destination);
+                }
+            } finally {
+                if (outbox == null) {
+                    connection.close();
+                }
             }
         }
         return outbox;

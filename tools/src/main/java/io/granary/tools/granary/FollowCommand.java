@@ -11,7 +11,6 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.RedisUri;
 import io.granary.tools.cluster.MemoryCheck;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
@@ -139,7 +138,10 @@ final class FollowCommand implements Callable<Integer> {
     /** Says what Granary lacks, and what a take-over would find. Returns whether the cluster can follow the source. */
     private boolean check(Follower.Order order, Access access, Survey survey, Map<String, Object> facts) throws IOException {
         Address old = order.source();
-        try (Upstream upstream = Upstream.open(old, access); Connection target = target(survey)) {
+        try (Upstream upstream = Upstream.open(old, access); Connection target = Connection.open(targetNode(survey), options.access())) {
+            if (standaloneServer > 0) {
+                target.useStandaloneServer(standaloneServer - 1, options.access());
+            }
             UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
             check.requireDatabases();
@@ -171,15 +173,10 @@ final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    /** A connection to the databases that will get the keys. */
-    private Connection target(Survey survey) throws IOException {
+    /** A node with the databases that will get the keys. */
+    private Address targetNode(Survey survey) {
         int slot = standaloneServer == 0 ? 0 : StandaloneDatabases.slotOfServer(standaloneServer - 1);
-        NodeReport owner = survey.primaries().stream().filter(node -> node.slots().contains(slot)).findFirst().orElseThrow();
-        Connection connection = Connection.open(owner.address(), options.access());
-        if (standaloneServer > 0) {
-            connection.useStandaloneServer(standaloneServer - 1, options.access());
-        }
-        return connection;
+        return survey.primaries().stream().filter(node -> node.slots().contains(slot)).findFirst().orElseThrow().address();
     }
 
     private static Map<String, Object> facts(Lack lack) {

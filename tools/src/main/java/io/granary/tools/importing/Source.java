@@ -41,9 +41,14 @@ final class Source implements AutoCloseable {
     /** @param keepsKeys whether the server keeps the keys that were sent */
     Source(Address server, Access access, boolean keepsKeys) throws IOException {
         connection = Connection.open(server, access);
-        info = InfoText.parse(connection.text("INFO"));
-        payloads = new Payloads(server.expecting(new Identity.RunId(info.text("run_id"))), access);
-        unfinished = keepsKeys ? null : new UnfinishedKeys(connection);
+        try {
+            info = InfoText.parse(connection.text("INFO"));
+            unfinished = keepsKeys ? null : new UnfinishedKeys(connection);
+            payloads = new Payloads(server.expecting(new Identity.RunId(info.text("run_id"))), access);
+        } catch (IOException | RuntimeException failure) {
+            connection.close();
+            throw failure;
+        }
     }
 
     /** The connection for other commands. */
