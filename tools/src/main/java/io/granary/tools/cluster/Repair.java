@@ -39,22 +39,26 @@ public final class Repair {
     public List<String> run(List<RepairStep> steps, Deadline deadline) throws IOException {
         boolean served = false;
         for (RepairStep step : steps) {
-            if (!served && (step instanceof RepairStep.Settle || step instanceof RepairStep.Finish || step instanceof RepairStep.Collect)) {
+            if (!served && movesKeys(step.action())) {
                 awaitServing(deadline);
                 served = true;
             }
             progress.accept(step.text());
-            switch (step) {
+            switch (step.action()) {
                 case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
                 case RepairStep.ForceVoters force -> attempt(() -> new VoterSwitch(survey, links.access()).force(force.voters(), deadline));
                 case RepairStep.Forget forget -> attempt(() -> forget(forget, deadline));
-                case RepairStep.Cover cover -> attempt(() -> assign(cover.slots(), cover.owner()));
-                case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));
-                case RepairStep.Finish finish -> finish(finish, deadline);
-                case RepairStep.Collect collect -> eachSlot(collect.slots(), deadline, slot -> collect(slot, collect));
+                case RepairStep.Cover cover -> attempt(() -> assign(step.slots(), cover.owner()));
+                case RepairStep.Settle settle -> attempt(() -> settle(settle, step.slots(), deadline));
+                case RepairStep.Finish finish -> finish(finish, step.slots(), deadline);
+                case RepairStep.Collect collect -> eachSlot(step.slots(), deadline, slot -> collect(slot, collect));
             }
         }
         return List.copyOf(failures);
+    }
+
+    private static boolean movesKeys(RepairStep.Action action) {
+        return action instanceof RepairStep.Settle || action instanceof RepairStep.Finish || action instanceof RepairStep.Collect;
     }
 
     private interface Deed {
@@ -161,20 +165,20 @@ public final class Repair {
      * The other nodes give up the slots before the owner's claim gets a higher epoch. Otherwise a node that learns of a better
      * claim to its own slots would delete their keys.
      */
-    private void settle(RepairStep.Settle settle, Deadline deadline) throws IOException {
+    private void settle(RepairStep.Settle settle, SlotSet slots, Deadline deadline) throws IOException {
         for (NodeReport other : settle.others()) {
-            links.require(other, words("DELSLOTS", settle.slots()));
+            links.require(other, words("DELSLOTS", slots));
         }
         for (NodeReport other : settle.others()) {
-            eachSlot(settle.slots(), deadline, slot -> send(slot, other, settle.owner()));
+            eachSlot(slots, deadline, slot -> send(slot, other, settle.owner()));
         }
         links.require(settle.owner(), "CLUSTER", "BUMPEPOCH");
     }
 
     /** Completes a move. If the target refuses a key, the slot stays with its owner, which gets back the keys that it has sent. */
-    private void finish(RepairStep.Finish finish, Deadline deadline) {
+    private void finish(RepairStep.Finish finish, SlotSet slots, Deadline deadline) {
         BitSet refused = new BitSet();
-        eachSlot(finish.slots(), deadline, slot -> {
+        eachSlot(slots, deadline, slot -> {
             try {
                 moves.move(slot, finish.source(), finish.target());
             } catch (KeysRejectedException refusal) {
@@ -187,8 +191,8 @@ public final class Repair {
         SlotSet rejected = SlotSet.of(refused);
         if (!rejected.isEmpty()) {
             RepairStep.Collect back = new RepairStep.Collect(
-                    rejected, finish.source(), List.of(finish.target()), List.of(finish.source(), finish.target()));
-            progress.accept("the move is taken back: " + back.text());
+                    finish.source(), List.of(finish.target()), List.of(finish.source(), finish.target()));
+            progress.accept("the move is taken back: " + back.text(rejected));
             eachSlot(rejected, deadline, slot -> collect(slot, back));
         }
     }

@@ -34,7 +34,6 @@ import java.util.Map;
  */
 public final class RepairPlan {
 
-    private static final SlotSet NO_SLOTS = SlotSet.EMPTY;
     /** How many slots one node gets before the next one is chosen. */
     private static final int RUN = 64;
 
@@ -43,8 +42,8 @@ public final class RepairPlan {
     private final Map<NodeReport, int[]> keys = new LinkedHashMap<>();
     /** How many slots each node has that can get more. */
     private final Map<NodeReport, Integer> load = new LinkedHashMap<>();
-    /** The slots of each kind of repair. The key is a step without slots that describes the repair. */
-    private final Map<RepairStep, SlotSet> grouped = new LinkedHashMap<>();
+    /** The slots that need each action. */
+    private final Map<RepairStep.Action, SlotSet> grouped = new LinkedHashMap<>();
 
     private NodeReport idlest;
 
@@ -70,7 +69,7 @@ public final class RepairPlan {
         }
         ClusterVoters voters = survey.voters();
         if (voters.lackMajority()) {
-            plan.grouped.put(new RepairStep.ForceVoters(NO_SLOTS, voters.down(), voters.survivors(),
+            plan.grouped.put(new RepairStep.ForceVoters(voters.down(), voters.survivors(),
                     new VoterSwitch(survey, access).loss(voters.survivors())), SlotSet.ALL);
         }
         questioned.minus(inherited).minus(plan.handOvers(inherited, access)).forEach(plan::consider);
@@ -92,7 +91,7 @@ public final class RepairPlan {
                     : OpenHandOvers.slotsAt(replica, access).and(lostSlots()).plus(migratingTo(former, survey));
             if (!rescued.isEmpty()) {
                 Manner manner = majority && !slots.isEmpty() ? Manner.FORCE : Manner.TAKEOVER;
-                grouped.put(new RepairStep.Promote(NO_SLOTS, former, replica, manner), rescued);
+                grouped.put(new RepairStep.Promote(former, replica, manner), rescued);
                 load.put(replica, slots.size());
                 inherited = inherited.plus(slots);
             }
@@ -102,7 +101,7 @@ public final class RepairPlan {
 
     /** The slots that running owners move to a primary key by key. */
     public static SlotSet migratingTo(NodeReport target, Survey survey) {
-        return !target.hasEntry() || !target.self().isPrimary() ? NO_SLOTS : SlotSet.of(survey.primaries().stream()
+        return !target.hasEntry() || !target.self().isPrimary() ? SlotSet.EMPTY : SlotSet.of(survey.primaries().stream()
                 .flatMap(owner -> owner.self().open().stream().filter(open -> owner.slots().contains(open.slot())))
                 .filter(open -> !open.importing() && open.peerId().equals(target.id())).mapToInt(OpenSlot::slot));
     }
@@ -121,12 +120,12 @@ public final class RepairPlan {
             SlotSet free = slots.minus(survey.covered()).minus(inherited);
             if (!free.isEmpty() && lost.isEmpty()) {
                 // their owner is forgotten, and this node has the keys
-                grouped.put(new RepairStep.Cover(NO_SLOTS, primary), free);
+                grouped.put(new RepairStep.Cover(primary), free);
             }
         }
         if (!undecided.isEmpty() && !lost.isEmpty()) {
             // a replica that returns would introduce its primary again
-            grouped.put(new RepairStep.Forget(NO_SLOTS, survey.down().stream()
+            grouped.put(new RepairStep.Forget(survey.down().stream()
                     .filter(node -> lost.contains(node.id()) || node.hasEntry() && lost.contains(node.self().primaryId())).toList()), undecided);
         }
         return undecided;
@@ -147,23 +146,23 @@ public final class RepairPlan {
         List<NodeReport> others = owners.size() > 1 ? owners.subList(1, owners.size()) : List.of();
         if (owners.isEmpty()) {
             load.merge(owner, 1, Integer::sum);
-            group(slot, new RepairStep.Cover(NO_SLOTS, owner));
+            group(slot, new RepairStep.Cover(owner));
         } else if (!others.isEmpty()) {
-            group(slot, new RepairStep.Settle(NO_SLOTS, owner, others));
+            group(slot, new RepairStep.Settle(owner, others));
         }
         List<NodeReport> opened = survey.primaries().stream().filter(primary -> open(primary, slot) != null).toList();
         List<NodeReport> holders = holders(slot).stream()
                 .filter(each -> !each.equals(owner) && !others.contains(each)).toList();
         NodeReport target = owners.size() == 1 ? targetOf(slot, owner, opened) : null;
         if (target != null && holders.stream().allMatch(target::equals)) {
-            group(slot, new RepairStep.Finish(NO_SLOTS, owner, target));
+            group(slot, new RepairStep.Finish(owner, target));
         } else if (!opened.isEmpty() || !holders.isEmpty()) {
-            group(slot, new RepairStep.Collect(NO_SLOTS, owner, holders, opened));
+            group(slot, new RepairStep.Collect(owner, holders, opened));
         }
     }
 
-    private void group(int slot, RepairStep step) {
-        grouped.merge(step, SlotSet.of(slot), SlotSet::plus);
+    private void group(int slot, RepairStep.Action action) {
+        grouped.merge(action, SlotSet.of(slot), SlotSet::plus);
     }
 
     private List<NodeReport> holders(int slot) {
@@ -206,12 +205,12 @@ public final class RepairPlan {
     }
 
     private List<RepairStep> steps() {
-        return grouped.entrySet().stream().map(entry -> entry.getKey().of(entry.getValue()))
+        return grouped.entrySet().stream().map(entry -> new RepairStep(entry.getKey(), entry.getValue()))
                 .sorted(Comparator.comparing(RepairPlan::turn)).toList();
     }
 
     private static int turn(RepairStep step) {
-        return switch (step) {
+        return switch (step.action()) {
             case RepairStep.Promote _ -> 0;
             // with new voters first, another replica could be elected, and acknowledge writes until the promotion
             case RepairStep.ForceVoters _ -> 1;

@@ -5,32 +5,30 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** One repair of slots that are in a wrong state. No step removes a key that only a running node has. */
-public sealed interface RepairStep {
-
-    /** The slots that this step repairs. */
-    SlotSet slots();
-
-    /** The name of the repair for programs. */
-    String kind();
+public record RepairStep(Action action, SlotSet slots) {
 
     /** A description for people. */
-    String text();
+    public String text() {
+        return action.text(slots);
+    }
 
-    /** The same repair for other slots. */
-    RepairStep of(SlotSet otherSlots);
+    /** What a step does with its slots. */
+    public sealed interface Action {
 
-    /** The nodes that this step replaces or removes. */
-    default List<NodeReport> givenUp() {
-        return List.of();
+        /** The name of the repair for programs. */
+        String kind();
+
+        /** A description for people. */
+        String text(SlotSet slots);
+
+        /** The nodes that this action replaces or removes. */
+        default List<NodeReport> givenUp() {
+            return List.of();
+        }
     }
 
     /** Lets a replica replace a primary that the operator has given up. */
-    record Promote(SlotSet slots, NodeReport former, NodeReport replica, Failover.Manner manner) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Promote(otherSlots, former, replica, manner);
-        }
-
+    public record Promote(NodeReport former, NodeReport replica, Failover.Manner manner) implements Action {
         @Override
         public String kind() {
             return "promote";
@@ -42,115 +40,89 @@ public sealed interface RepairStep {
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             return Checkup.slots(slots) + " of " + former.address() + ": its replica " + replica.address() + " takes over with "
                     + Phrases.count(replica.keys(), "key", "keys") + "; writes that this replica lacks are lost";
         }
     }
 
     /** Names other voters, because the operator has given up the majority. All slots depend on the voters. */
-    record ForceVoters(SlotSet slots, List<NodeReport> givenUp, List<NodeReport> voters, String text) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new ForceVoters(otherSlots, givenUp, voters, text);
-        }
-
+    public record ForceVoters(List<NodeReport> givenUp, List<NodeReport> voters, String loss) implements Action {
         @Override
         public String kind() {
             return "voters";
         }
+
+        @Override
+        public String text(SlotSet slots) {
+            return loss;
+        }
     }
 
     /** Removes the shards that the operator has given up, so that the hand-overs of these slots do not wait for them any more. */
-    record Forget(SlotSet slots, List<NodeReport> givenUp) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Forget(otherSlots, givenUp);
-        }
-
+    public record Forget(List<NodeReport> givenUp) implements Action {
         @Override
         public String kind() {
             return "forget";
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             return Checkup.slots(slots) + " in an undecided move: the cluster forgets " + addresses(givenUp)
                     + ", so that the move ends; writes that only the forgotten nodes have are lost";
         }
     }
 
     /** Assigns slots without an owner to a node. */
-    record Cover(SlotSet slots, NodeReport owner) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Cover(otherSlots, owner);
-        }
-
+    public record Cover(NodeReport owner) implements Action {
         @Override
         public String kind() {
             return "cover";
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             return Checkup.slots(slots) + " without an owner: " + owner.address() + " becomes it";
         }
     }
 
     /** Resolves a conflict between several owners: one node stays the owner, and the others send it their keys. */
-    record Settle(SlotSet slots, NodeReport owner, List<NodeReport> others) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Settle(otherSlots, owner, others);
-        }
-
+    public record Settle(NodeReport owner, List<NodeReport> others) implements Action {
         @Override
         public String kind() {
             return "settle";
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             return Checkup.slots(slots) + " with several owners: " + owner.address() + " stays it, and gets the keys of "
                     + addresses(others);
         }
     }
 
     /** Completes a move that both the source and the target report. */
-    record Finish(SlotSet slots, NodeReport source, NodeReport target) implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Finish(otherSlots, source, target);
-        }
-
+    public record Finish(NodeReport source, NodeReport target) implements Action {
         @Override
         public String kind() {
             return "finish";
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             return Checkup.slots(slots) + " on the move from " + source.address() + " to " + target.address()
                     + ": the move is finished";
         }
     }
 
     /** Sends the keys that other nodes have of some slots to their owner, and closes open slots without an owner. */
-    record Collect(SlotSet slots, NodeReport owner, List<NodeReport> holders, List<NodeReport> opened)
-            implements RepairStep {
-        @Override
-        public RepairStep of(SlotSet otherSlots) {
-            return new Collect(otherSlots, owner, holders, opened);
-        }
-
+    public record Collect(NodeReport owner, List<NodeReport> holders, List<NodeReport> opened) implements Action {
         @Override
         public String kind() {
             return holders.isEmpty() ? "close" : "collect";
         }
 
         @Override
-        public String text() {
+        public String text(SlotSet slots) {
             String closed = opened.isEmpty() ? "" : "closed at " + addresses(opened);
             String collected = holders.isEmpty() ? ""
                     : "keys go from " + addresses(holders) + " to their owner " + owner.address();

@@ -76,7 +76,7 @@ final class FixCommand implements Callable<Integer> {
             survey = surveyWithoutPartition();
             steps = RepairPlan.of(survey, strayKeys, options.access());
         }
-        Optional<String> heard = hearsay(survey, steps.stream().flatMap(step -> step.givenUp().stream()).toList());
+        Optional<String> heard = hearsay(survey, steps.stream().flatMap(step -> step.action().givenUp().stream()).toList());
         if (heard.isPresent()) {
             throw new ClusterUnhealthy(heard.get());
         }
@@ -84,7 +84,7 @@ final class FixCommand implements Callable<Integer> {
         if (decided) {
             screen.say("nothing is wrong with the slots");
         }
-        SlotSet undecided = steps.stream().filter(RepairStep.Forget.class::isInstance).map(RepairStep::slots).findAny()
+        SlotSet undecided = steps.stream().filter(step -> step.action() instanceof RepairStep.Forget).map(RepairStep::slots).findAny()
                 .orElse(SlotSet.EMPTY);
         for (NodeReport lost : survey.lostOwners()) {
             SlotSet slots = lost.slots().minus(survey.covered()).minus(undecided);
@@ -173,7 +173,7 @@ final class FixCommand implements Callable<Integer> {
      */
     private Integer repair(Survey survey, List<RepairStep> accepted) throws IOException {
         Deadline deadline = options.deadline();
-        take(accepted.stream().filter(step -> !step.givenUp().isEmpty()).toList(), survey, deadline);
+        take(accepted.stream().filter(step -> !step.action().givenUp().isEmpty()).toList(), survey, deadline);
         Survey now = surveyAgain(survey);
         if (now.awaitsOperator()) {
             // the next stages may wait for a cluster that is ok
@@ -204,8 +204,8 @@ final class FixCommand implements Callable<Integer> {
     /** The steps for some slots. They give up no further node, because the operator was not asked. */
     private List<RepairStep> planFor(SlotSet slots, Survey survey) throws IOException {
         return RepairPlan.of(survey, strayKeys, options.access()).stream()
-                .filter(step -> step.givenUp().isEmpty() && step.slots().intersects(slots))
-                .map(step -> step.of(step.slots().and(slots))).toList();
+                .filter(step -> step.action().givenUp().isEmpty() && step.slots().intersects(slots))
+                .map(step -> new RepairStep(step.action(), step.slots().and(slots))).toList();
     }
 
     private void take(List<RepairStep> steps, Survey survey, Deadline deadline) throws IOException {
@@ -271,6 +271,6 @@ final class FixCommand implements Callable<Integer> {
     }
 
     private static Map<String, Object> facts(RepairStep step) {
-        return ImmutableMap.of("kind", step.kind(), "slots", NodeFacts.ranges(step.slots()), "text", step.text());
+        return ImmutableMap.of("kind", step.action().kind(), "slots", NodeFacts.ranges(step.slots()), "text", step.text());
     }
 }

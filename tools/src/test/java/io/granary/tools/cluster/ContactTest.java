@@ -47,7 +47,7 @@ class ContactTest {
         NodeReport primary = nodes.get(1);
         InfoText none = InfoText.parse("");
         nodes.set(1, new NodeReport(primary.address(), contact, primary.self(), List.of(), none, none, -1, null));
-        return RepairPlan.of(new Survey(nodes), false, ACCESS).stream().flatMap(step -> step.givenUp().stream())
+        return RepairPlan.of(new Survey(nodes), false, ACCESS).stream().flatMap(step -> step.action().givenUp().stream())
                 .map(NodeReport::id).toList();
     }
 }
