@@ -5,12 +5,10 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,9 +16,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /**
@@ -35,6 +30,9 @@ public record Difference(String item, List<Address> nodes) {
     private static final String DIRECTIVE = "cluster-shared";
     private static final String SETTING = "setting ";
 
+    /** The content of each item at one node. */
+    private record Contents(Address node, Map<String, String> items) {}
+
     /**
      * Compares the nodes of a cluster that answered. The result is empty if they share nothing.
      *
@@ -42,14 +40,14 @@ public record Difference(String item, List<Address> nodes) {
      */
     public static Optional<List<Difference>> among(Survey survey, Access access) {
         List<Address> members = survey.members().answeringAddresses();
-        Map<Address, String> shared = ask(members, address -> shared(address, access));
         SortedSet<String> parts = new TreeSet<>();
-        shared.values().forEach(value -> parts.addAll(List.of(value.split(" "))));
+        Together.map(members, address -> shared(address, access)).forEach(value -> parts.addAll(List.of(value.split(" "))));
         parts.remove("");
         if (parts.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(compare(ask(members, address -> contents(address, parts, access))));
+        return Optional.of(compare(
+                Together.map(members, address -> contents(address, parts, access)).stream().flatMap(Optional::stream).toList()));
     }
 
     /** Whether the nodes differ in the directive that says what they share. */
@@ -57,43 +55,16 @@ public record Difference(String item, List<Address> nodes) {
         return item.equals(SETTING + DIRECTIVE);
     }
 
-    @FunctionalInterface
-    private interface Question<T> {
-        T ask(Address address) throws IOException;
-    }
-
-    /** Asks all nodes in parallel. Leaves out those that do not answer. */
-    private static <T> Map<Address, T> ask(List<Address> addresses, Question<T> question) {
-        Map<Address, T> answers = new LinkedHashMap<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Map<Address, CompletableFuture<T>> asked = new LinkedHashMap<>();
-            addresses.forEach(address -> asked.put(address, CompletableFuture.supplyAsync(() -> {
-                try {
-                    return question.ask(address);
-                } catch (IOException _) {
-                    return null;
-                }
-            }, threads)));
-            asked.forEach((address, answer) -> {
-                T value = answer.join();
-                if (value != null) {
-                    answers.put(address, value);
-                }
-            });
-        }
-        return answers;
-    }
-
-    private static String shared(Address address, Access access) throws IOException {
+    private static String shared(Address address, Access access) {
         try (Connection connection = Connection.open(address, access)) {
             return connection.setting(DIRECTIVE);
-        } catch (ErrorReply _) {
+        } catch (IOException _) {
             return "";
         }
     }
 
-    /** The content of each item at one node. */
-    private static Map<String, String> contents(Address address, SortedSet<String> parts, Access access) throws IOException {
+    /** Empty if the node does not answer. */
+    private static Optional<Contents> contents(Address address, SortedSet<String> parts, Access access) {
         Map<String, String> items = new TreeMap<>();
         try (Connection connection = Connection.open(address, access)) {
             if (parts.contains("users")) {
@@ -113,8 +84,10 @@ public record Difference(String item, List<Address> nodes) {
                     items.put(SETTING + name, value.text());
                 }
             });
+            return Optional.of(new Contents(address, items));
+        } catch (IOException _) {
+            return Optional.empty();
         }
-        return items;
     }
 
     private static String text(Map<String, Frame> fields, String name) {
@@ -122,8 +95,8 @@ public record Difference(String item, List<Address> nodes) {
         return value == null ? "" : value.text();
     }
 
-    private static List<Difference> compare(Map<Address, Map<String, String>> nodes) {
-        SortedSet<String> names = nodes.values().stream().flatMap(items -> items.keySet().stream())
+    private static List<Difference> compare(List<Contents> nodes) {
+        SortedSet<String> names = nodes.stream().flatMap(contents -> contents.items.keySet().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
         List<Difference> differences = new ArrayList<>();
         for (String name : names) {
@@ -131,12 +104,12 @@ public record Difference(String item, List<Address> nodes) {
             // an older release cannot have a newer directive
             boolean optional = name.startsWith(SETTING) && !name.equals(SETTING + DIRECTIVE);
             List<Address> compared = new ArrayList<>();
-            nodes.forEach((node, items) -> {
-                if (!optional || items.containsKey(name)) {
-                    compared.add(node);
-                    byContent.computeIfAbsent(items.getOrDefault(name, ""), _ -> new ArrayList<>()).add(node);
+            for (Contents contents : nodes) {
+                if (!optional || contents.items.containsKey(name)) {
+                    compared.add(contents.node);
+                    byContent.computeIfAbsent(contents.items.getOrDefault(name, ""), _ -> new ArrayList<>()).add(contents.node);
                 }
-            });
+            }
             if (byContent.size() > 1) {
                 List<Address> most = byContent.values().stream().max(Comparator.comparingInt(List::size)).orElseThrow();
                 differences.add(new Difference(ShownName.of(name), compared.stream().filter(node -> !most.contains(node)).toList()));

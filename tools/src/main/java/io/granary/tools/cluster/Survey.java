@@ -16,9 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,11 +42,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** Asks all nodes in parallel; one that does not answer in time is reported as down. */
     public static Survey of(Collection<Address> addresses, Access access) {
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<CompletableFuture<NodeReport>> asked = addresses.stream().map(address ->
-                    CompletableFuture.supplyAsync(() -> NodeReport.of(address, access), threads)).toList();
-            return new Survey(asked.stream().map(CompletableFuture::join).toList(), access.caller());
-        }
+        return new Survey(Together.map(addresses, address -> NodeReport.of(address, access)), access.caller());
     }
 
     /**

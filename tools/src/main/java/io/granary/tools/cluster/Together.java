@@ -1,12 +1,11 @@
 package io.granary.tools.cluster;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Gatherers;
 
 /** Runs tasks in parallel, and returns after all of them have ended. */
 public final class Together {
@@ -18,40 +17,30 @@ public final class Together {
 
     private Together() {}
 
+    /** Applies a function to all items in parallel. Returns the results in the order of the items. */
+    static <T, R> List<R> map(Collection<T> items, Function<T, R> function) {
+        return items.stream().gather(Gatherers.mapConcurrent(Integer.MAX_VALUE, function)).toList();
+    }
+
     /** Runs the tasks. The first failure tells the other tasks to stop, and is thrown after they have ended. */
     public static void run(List<Task> tasks, StopSign stop) throws IOException {
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<CompletableFuture<Void>> running = new ArrayList<>();
-            for (Task task : tasks) {
-                running.add(CompletableFuture.runAsync(() -> runOne(task, stop), threads));
-            }
-            awaitAll(running);
-        }
-    }
-
-    private static void runOne(Task task, StopSign stop) {
-        try {
-            task.run();
-        } catch (IOException | RuntimeException | Error failure) {
-            stop.set();
-            throw new CompletionException(failure);
-        }
-    }
-
-    private static void awaitAll(List<CompletableFuture<Void>> running) throws IOException {
-        Throwable first = null;
-        for (CompletableFuture<Void> each : running) {
-            try {
-                each.join();
-            } catch (CompletionException failure) {
-                first = first == null ? failure.getCause() : first;
-            }
-        }
+        Throwable first = map(tasks, task -> attempt(task, stop)).stream().flatMap(Optional::stream).findFirst().orElse(null);
         switch (first) {
             case null -> { }
             case RuntimeException defect -> throw defect;
             case Error fault -> throw fault;
             default -> throw (IOException) first;
+        }
+    }
+
+    /** Runs a task, and returns its failure. */
+    private static Optional<Throwable> attempt(Task task, StopSign stop) {
+        try {
+            task.run();
+            return Optional.empty();
+        } catch (IOException | RuntimeException | Error failure) {
+            stop.set();
+            return Optional.of(failure);
         }
     }
 }
