@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.continuous.Moment.Share;
 import io.granary.tools.plan.PlanFile;
@@ -224,9 +223,8 @@ final class Journal {
     private static Moment moment(JsonNode node) {
         List<Share> shares = new ArrayList<>();
         for (JsonNode share : node.path("shares")) {
-            List<SlotRange> ranges = PlanFile.ranges(share.path("slots").asText());
-            shares.add(new Share(share.path("log").asText(), share.path("offset").asLong(), SlotSet.of(ranges),
-                    share.path("arriving").asBoolean()));
+            SlotSet slots = PlanFile.slots(share.path("slots").asText());
+            shares.add(new Share(share.path("log").asText(), share.path("offset").asLong(), slots, share.path("arriving").asBoolean()));
         }
         return new Moment(node.path("at").asLong(), node.path("lateMs").asLong(), shares);
     }

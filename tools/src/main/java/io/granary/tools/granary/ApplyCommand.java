@@ -69,14 +69,14 @@ final class ApplyCommand implements Callable<Integer> {
         for (Move move : plan.moves()) {
             NodeReport source = leader(survey, move.source());
             NodeReport target = leader(survey, move.target());
-            SlotSet left = SlotSet.of(move.ranges()).minus(leftovers.slotsThen(target));
+            SlotSet left = move.slots().minus(leftovers.slotsThen(target));
             SlotSet strange = left.minus(leftovers.slotsThen(source));
             if (!strange.isEmpty()) {
                 throw new IOException("slot " + strange.next(0) + " belongs neither to " + source.address() + " nor to "
                         + target.address() + ", as the plan has it: the cluster has changed, make a new plan");
             }
             if (!left.isEmpty()) {
-                moves.add(new Move(source.id(), target.id(), left.ranges()));
+                moves.add(new Move(source.id(), target.id(), left));
             }
         }
         return new Plan(moves);

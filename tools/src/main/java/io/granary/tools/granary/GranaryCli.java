@@ -132,7 +132,7 @@ public final class GranaryCli {
 
     private static SlotSet slots(String ranges) {
         try {
-            return SlotSet.of(PlanFile.ranges(ranges));
+            return PlanFile.slots(ranges);
         } catch (IllegalArgumentException e) {
             throw new TypeConversionException(e.getMessage());
         }

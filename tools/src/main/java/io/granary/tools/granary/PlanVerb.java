@@ -121,7 +121,7 @@ final class PlanVerb {
         for (NodeReport target : limited) {
             Map<NodeReport, SlotSet> arriving = new HashMap<>();
             plan.moves().stream().filter(move -> move.target().equals(target.id()))
-                    .forEach(move -> arriving.merge(survey.find(move.source()).orElseThrow(), SlotSet.of(move.ranges()), SlotSet::plus));
+                    .forEach(move -> arriving.merge(survey.find(move.source()).orElseThrow(), move.slots(), SlotSet::plus));
             ShardGrowth growth = new ShardGrowth(target, arriving, bytes::of);
             growth.lack(target, target, survey).ifPresent(lacks::add);
             if (growth.overfills(target)) {
@@ -154,7 +154,7 @@ final class PlanVerb {
         }
         Table table = new Table("from", "to", "slots", "ranges");
         for (Move move : plan.moves()) {
-            table.row(survey.name(move.source()), survey.name(move.target()), Table.grouped(move.slotCount()),
+            table.row(survey.name(move.source()), survey.name(move.target()), Table.grouped(move.slots().size()),
                     ranges(move));
         }
         screen.print(table);
@@ -166,8 +166,8 @@ final class PlanVerb {
 
     private static String ranges(Move move) {
         int shown = 4;
-        String text = move.ranges().stream().limit(shown).map(Object::toString).collect(Collectors.joining(" "));
-        int more = move.ranges().size() - shown;
+        String text = move.slots().ranges().stream().limit(shown).map(Object::toString).collect(Collectors.joining(" "));
+        int more = move.slots().ranges().size() - shown;
         return more > 0 ? text + " and " + Table.grouped(more) + " more" : text;
     }
 

@@ -85,7 +85,7 @@ final class ReshardCommand implements Callable<Integer> {
 
     private static Plan rangesPlan(List<Holder> givers, Holder receiver, SlotSet ranges) throws IOException {
         try {
-            return Reshard.ranges(givers, receiver, ranges.ranges());
+            return Reshard.ranges(givers, receiver, ranges);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

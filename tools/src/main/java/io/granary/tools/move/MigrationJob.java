@@ -70,7 +70,7 @@ public record MigrationJob(Map<String, String> fields) {
 
     /** The slots, which the node reports as {@code 0-99 200-200}. */
     public SlotSet slots() {
-        return SlotSet.of(PlanFile.ranges(field("slot_ranges")));
+        return PlanFile.slots(field("slot_ranges"));
     }
 
     public String targetId() {

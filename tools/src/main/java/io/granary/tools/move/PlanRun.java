@@ -1,5 +1,6 @@
 package io.granary.tools.move;
 
+import com.google.common.primitives.Ints;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
@@ -42,7 +43,7 @@ public final class PlanRun {
         this.style = style;
         this.keys = keys;
         this.progress = new Progress(
-                plan.slotCount(), plan.moves().stream().mapToLong(move -> keys.sum(move.ranges())).sum());
+                plan.slotCount(), plan.moves().stream().mapToLong(move -> keys.sum(move.slots())).sum());
         this.wholeRanges = new Migrations(access, keys, progress, stop);
         for (Move move : plan.moves()) {
             ways.put(move, way(node(move.source()), node(move.target())));
@@ -83,7 +84,7 @@ public final class PlanRun {
         }
         spread();
         for (Move move : migrations) {
-            StrayKeys.awaitDeletion(node(move.source()).address(), SlotSet.of(move.ranges()), access);
+            StrayKeys.awaitDeletion(node(move.source()).address(), move.slots(), access);
         }
     }
 
@@ -108,8 +109,7 @@ public final class PlanRun {
             Way way = Objects.requireNonNull(ways.get(move));
             NodeReport source = node(move.source());
             NodeReport target = node(move.target());
-            SlotSet slots = SlotSet.of(move.ranges());
-            tasks.add(() -> move(way, source, target, slots));
+            tasks.add(() -> move(way, source, target, move.slots()));
         }
         Together.run(tasks, stop);
     }
@@ -137,8 +137,7 @@ public final class PlanRun {
         if (OwnerMessages.areNeededBy(primary) && !primary.id().equals(move.target())) {
             return;
         }
-        List<Integer> slots = new ArrayList<>();
-        SlotSet.of(move.ranges()).forEach(slots::add);
+        List<Integer> slots = Ints.asList(move.slots().toArray());
         try (Connection connection = Connection.open(primary.address(), access)) {
             connection.callAll(Lane.commands(slots, "NODE", move.target()));
         } catch (IOException _) {

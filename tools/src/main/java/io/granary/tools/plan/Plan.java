@@ -17,11 +17,10 @@ public record Plan(List<Move> moves) {
     public Plan {
         SlotSet seen = SlotSet.EMPTY;
         for (Move move : moves) {
-            SlotSet slots = SlotSet.of(move.ranges());
-            if (seen.intersects(slots)) {
+            if (seen.intersects(move.slots())) {
                 throw new IllegalArgumentException("a plan moves a slot twice");
             }
-            seen = seen.plus(slots);
+            seen = seen.plus(move.slots());
         }
         moves = List.copyOf(moves);
     }
@@ -36,11 +35,11 @@ public record Plan(List<Move> moves) {
     }
 
     public int slotCount() {
-        return moves.stream().mapToInt(Move::slotCount).sum();
+        return moves.stream().mapToInt(move -> move.slots().size()).sum();
     }
 
     public int rangeCount() {
-        return moves.stream().mapToInt(move -> move.ranges().size()).sum();
+        return moves.stream().mapToInt(move -> move.slots().ranges().size()).sum();
     }
 
     /** The slots of each node after the plan is carried out. */
@@ -48,9 +47,8 @@ public record Plan(List<Move> moves) {
         Map<String, SlotSet> after = new LinkedHashMap<>();
         holders.forEach(holder -> after.put(holder.id(), holder.slots()));
         for (Move move : moves) {
-            SlotSet slots = SlotSet.of(move.ranges());
-            after.put(move.source(), after.get(move.source()).minus(slots));
-            after.put(move.target(), after.get(move.target()).plus(slots));
+            after.put(move.source(), after.get(move.source()).minus(move.slots()));
+            after.put(move.target(), after.get(move.target()).plus(move.slots()));
         }
         return after;
     }
@@ -70,7 +68,7 @@ public record Plan(List<Move> moves) {
             List<Move> moves = new ArrayList<>();
             slots.forEach((way, some) -> {
                 if (!some.isEmpty()) {
-                    moves.add(new Move(way.source(), way.target(), some.ranges()));
+                    moves.add(new Move(way.source(), way.target(), some));
                 }
             });
             return new Plan(moves);

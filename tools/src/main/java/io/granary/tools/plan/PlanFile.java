@@ -40,8 +40,8 @@ public record PlanFile(Plan plan, Map<String, String> addresses) {
         facts.put("sourceAddress", addresses.get(move.source()));
         facts.put("target", move.target());
         facts.put("targetAddress", addresses.get(move.target()));
-        facts.put("slotCount", move.slotCount());
-        facts.put("slots", SlotSet.of(move.ranges()).toString());
+        facts.put("slotCount", move.slots().size());
+        facts.put("slots", move.slots().toString());
         return facts;
     }
 
@@ -75,7 +75,7 @@ public record PlanFile(Plan plan, Map<String, String> addresses) {
         for (JsonNode move : document.path("moves")) {
             String source = move.path("source").asText();
             String target = move.path("target").asText();
-            moves.add(new Move(source, target, ranges(move.path("slots").asText())));
+            moves.add(new Move(source, target, slots(move.path("slots").asText())));
             addresses.put(source, move.path("sourceAddress").asText());
             addresses.put(target, move.path("targetAddress").asText());
         }
@@ -83,16 +83,16 @@ public record PlanFile(Plan plan, Map<String, String> addresses) {
     }
 
     /** Reads slots as {@code 0-99 200} or {@code 0-99,200}, also from several lines. */
-    public static List<SlotRange> ranges(String text) {
-        List<SlotRange> slots = new ArrayList<>();
+    public static SlotSet slots(String text) {
+        List<SlotRange> ranges = new ArrayList<>();
         for (String range : text.strip().split("[\\s,]+")) {
             String[] ends = range.split("-", 2);
             try {
-                slots.add(new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])));
+                ranges.add(new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])));
             } catch (NumberFormatException _) {
                 throw new IllegalArgumentException("not a range of slots: " + range);
             }
         }
-        return SlotSet.of(slots).ranges();
+        return SlotSet.of(ranges);
     }
 }

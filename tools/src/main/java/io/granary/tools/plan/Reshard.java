@@ -1,6 +1,5 @@
 package io.granary.tools.plan;
 
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,8 +41,8 @@ public final class Reshard {
     }
 
     /** Moves exactly these slots to {@code target}, each from the source that owns it. Slots that the target already owns stay there. */
-    public static Plan ranges(List<Holder> sources, Holder target, List<SlotRange> ranges) {
-        SlotSet wanted = SlotSet.of(ranges).minus(target.slots());
+    public static Plan ranges(List<Holder> sources, Holder target, SlotSet slots) {
+        SlotSet wanted = slots.minus(target.slots());
         Plan.Draft draft = new Plan.Draft();
         for (Holder source : sources) {
             SlotSet some = source.slots().and(wanted);

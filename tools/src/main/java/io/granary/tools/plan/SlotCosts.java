@@ -1,10 +1,8 @@
 package io.granary.tools.plan;
 
 import io.granary.slots.Slot;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import java.util.Arrays;
-import java.util.List;
 
 /** The cost of each slot when slots are distributed: 1, its number of keys, its size in bytes, or the processor time of its commands. */
 public final class SlotCosts {
@@ -40,9 +38,5 @@ public final class SlotCosts {
             sum += costs[slot];
         }
         return sum;
-    }
-
-    public long sum(List<SlotRange> ranges) {
-        return sum(SlotSet.of(ranges));
     }
 }

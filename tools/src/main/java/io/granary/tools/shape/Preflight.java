@@ -137,9 +137,8 @@ final class Preflight {
             SlotSet own = end.member(target).slots();
             for (Move move : plan.moves()) {
                 if (move.target().equals(target)) {
-                    SlotSet slots = SlotSet.of(move.ranges());
-                    arriving.put(currentOwner(slots).orElseThrow(), slots);
-                    own = own.minus(slots);
+                    arriving.put(currentOwner(move.slots()).orElseThrow(), move.slots());
+                    own = own.minus(move.slots());
                 }
             }
             ShardGrowth growth = new ShardGrowth(currentOwner(own).orElse(null), arriving, bytes::of);

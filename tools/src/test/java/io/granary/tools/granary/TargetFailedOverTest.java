@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.SlotRange;
+import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Survey;
@@ -35,7 +35,7 @@ class TargetFailedOverTest extends EmbeddedStories {
     void theMoveFailsAndTheSlotKeepsItsOwner() throws IOException {
         String any = cluster.node(0).address();
         Survey before = Survey.spreadingFrom(List.of(Address.parse(any)), ACCESS);
-        Plan plan = new Plan(List.of(new Move(id(0), id(1), List.of(new SlotRange(SLOT, SLOT)))));
+        Plan plan = new Plan(List.of(new Move(id(0), id(1), SlotSet.of(SLOT))));
         Run.expecting(0, "failover", any, id(4));
         cluster.awaitOk();
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbWriter;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.backup.KeyChoice;
@@ -64,7 +63,7 @@ final class SeveralDatabasesTest {
     }
 
     private PlanRun run(Survey survey) throws IOException {
-        Plan plan = new Plan(List.of(new Move(source.id(), target.id(), List.of(new SlotRange(SLOT, SLOT)))));
+        Plan plan = new Plan(List.of(new Move(source.id(), target.id(), SlotSet.of(SLOT))));
         return new PlanRun(survey, plan, ACCESS, new MoveStyle(true, 10, 10_000, false), SlotCosts.equal());
     }
 

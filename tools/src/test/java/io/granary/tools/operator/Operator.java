@@ -121,7 +121,7 @@ final class Operator {
         Run run = run(WORD.matcher(filled).results().map(word -> word.group(1) != null ? word.group(1) : word.group(2)).toList(),
                 withOtherPassword ? otherPassword() : password);
         if (run.err().contains(QUESTION)) {
-            LOSS.matcher(run.out()).results().forEach(loss -> givenUp = givenUp.plus(SlotSet.of(PlanFile.ranges(loss.group(1)))));
+            LOSS.matcher(run.out()).results().forEach(loss -> givenUp = givenUp.plus(PlanFile.slots(loss.group(1))));
         }
     }
 

@@ -40,7 +40,7 @@ final class CostBalanceTest {
         Plan plan = Rebalance.byCosts(holders, costs(slot -> slot == 77 || slot == 78 ? 100_000 : 1), 2);
         assertThat(plan.moves()).hasSize(1);
         assertThat(plan.slotCount()).isEqualTo(1);
-        assertThat(plan.moves().getFirst().ranges().getFirst().first()).isIn(77, 78);
+        assertThat(plan.moves().getFirst().slots().ranges().getFirst().first()).isIn(77, 78);
     }
 
     @Test
@@ -99,7 +99,7 @@ final class CostBalanceTest {
             double perWeight = costs.sum(SlotSet.ALL) / weights;
             double surplus = holders.stream()
                     .mapToDouble(holder -> Math.max(0, costs.sum(holder.slots()) - perWeight * holder.weight())).sum();
-            long moved = plan.moves().stream().mapToLong(move -> costs.sum(move.ranges())).sum();
+            long moved = plan.moves().stream().mapToLong(move -> costs.sum(move.slots())).sum();
             assertThat((double) moved).as("seed %d", seed).isLessThanOrEqualTo(surplus * 1.02 + 100);
         }
     }

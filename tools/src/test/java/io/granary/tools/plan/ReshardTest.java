@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.slots.SlotRange;
+import io.granary.slots.SlotSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,8 +19,8 @@ final class ReshardTest {
     void sourcesGiveInProportionToWhatTheyOwn() {
         Plan plan = Reshard.slots(List.of(A, B), C, 1000);
         assertThat(plan.moves()).extracting(Move::source).containsExactly("a", "b");
-        assertThat(plan.moves()).extracting(Move::slotCount).containsExactly(667, 333);
-        assertThat(plan.moves().get(1).ranges()).containsExactly(new SlotRange(14667, 14999));
+        assertThat(plan.moves()).extracting(move -> move.slots().size()).containsExactly(667, 333);
+        assertThat(plan.moves().get(1).slots().ranges()).containsExactly(new SlotRange(14667, 14999));
     }
 
     @Test
@@ -30,15 +31,15 @@ final class ReshardTest {
 
     @Test
     void rangesComeFromTheirOwners() {
-        Plan plan = Reshard.ranges(List.of(A, B), C, List.of(new SlotRange(9990, 10009), new SlotRange(16000, 16001)));
+        Plan plan = Reshard.ranges(List.of(A, B), C, SlotSet.parse("9990-10009 16000-16001"));
         assertThat(plan.moves()).containsExactly(
-                new Move("a", "c", List.of(new SlotRange(9990, 9999))),
-                new Move("b", "c", List.of(new SlotRange(10000, 10009))));
+                new Move("a", "c", SlotSet.range(9990, 9999)),
+                new Move("b", "c", SlotSet.range(10000, 10009)));
     }
 
     @Test
     void aSlotThatNoSourceOwnsIsRefused() {
-        assertThatThrownBy(() -> Reshard.ranges(List.of(B), C, List.of(new SlotRange(5, 6))))
+        assertThatThrownBy(() -> Reshard.ranges(List.of(B), C, SlotSet.range(5, 6)))
                 .hasMessage("no source owns slot 5");
     }
 }

@@ -54,7 +54,7 @@ final class SlotBalanceTest {
     void aCutIsMadeNextToTheReceiversSlots() {
         List<Holder> holders = List.of(of("a", 1, new SlotRange(0, 9999)), of("b", 1, new SlotRange(10000, 16383)));
         assertThat(Rebalance.bySlots(holders, 2).moves())
-                .containsExactly(new Move("a", "b", List.of(new SlotRange(8192, 9999))));
+                .containsExactly(new Move("a", "b", SlotSet.range(8192, 9999)));
     }
 
     @Test
