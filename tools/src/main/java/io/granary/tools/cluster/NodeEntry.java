@@ -24,10 +24,6 @@ public record NodeEntry(
         return ClusterNodesLine.parseAll(text).stream().map(NodeEntry::of).toList();
     }
 
-    static NodeEntry parse(String line) {
-        return of(ClusterNodesLine.parse(line));
-    }
-
     private static NodeEntry of(ClusterNodesLine line) {
         Address address = line.is("noaddr") ? null : Address.parse(line.host() + ":" + line.port());
         return new NodeEntry(line.id(), address, Math.max(0, line.busPort()), line.hostname(), line.flags(), line.primaryId(),

@@ -13,7 +13,7 @@ final class PageFiles {
     private static final String CHARTS = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
 
     /** The resources by the paths under which the browser asks for them. */
-    private static final Map<String, String> RESOURCES = Map.ofEntries(
+    static final Map<String, String> RESOURCES = Map.ofEntries(
             Map.entry("/", "page/index.html"),
             own("page.css"), own("icon.svg"), own("main.js"), own("server.js"), own("elements.js"), own("numbers.js"),
             own("topology.js"), own("slots.js"), own("colours.js"), own("charts.js"), own("timeline.js"), own("commands.js"),
@@ -39,15 +39,6 @@ final class PageFiles {
         try (InputStream in = Objects.requireNonNull(PageFiles.class.getResourceAsStream(resource), resource)) {
             return new PageFile(type(resource), in.readAllBytes());
         }
-    }
-
-    /** The bytes that a browser loads for the page. */
-    static long size() throws IOException {
-        long size = 0;
-        for (String resource : RESOURCES.values()) {
-            size += read(resource).content().length;
-        }
-        return size;
     }
 
     private static String type(String resource) {

@@ -32,12 +32,7 @@ public record FollowState(String source, String phase, List<Link> links, JsonNod
      * @param problem the reason why the link stands still; empty if it does not
      */
     public record Link(String name, String source, @Nullable Address runner, String phase, long keys, long keysTotal, long lagMs,
-            String problem) {
-
-        public Address address() {
-            return Address.parse(source);
-        }
-    }
+            String problem) {}
 
     static FollowState parse(String text) throws IOException {
         JsonNode document = JSON.readTree(text);

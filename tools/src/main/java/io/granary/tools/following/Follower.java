@@ -184,15 +184,10 @@ public final class Follower implements AutoCloseable {
         return state;
     }
 
-    /** Whether the cluster has each change of a source up to this offset. */
-    boolean hasReached(String link, long offset) throws IOException {
-        return ask("REACHED", link, offset).equals("1");
-    }
-
     /**
      * Sends a question to the nodes in turn until one answers. After a failover, a node may need some seconds until it knows the answer.
      */
-    private String ask(Object... words) throws IOException {
+    String ask(Object... words) throws IOException {
         List<Object> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
         request.addAll(List.of(words));
         Deadline deadline = Deadline.inSeconds(FAILOVER_SECONDS);

@@ -38,10 +38,6 @@ public record Plan(List<Move> moves) {
         return moves.stream().mapToInt(move -> move.slots().size()).sum();
     }
 
-    public int rangeCount() {
-        return moves.stream().mapToInt(move -> move.slots().ranges().size()).sum();
-    }
-
     /** The slots of each node after the plan is carried out. */
     public Map<String, SlotSet> after(List<Holder> holders) {
         Map<String, SlotSet> after = new LinkedHashMap<>();

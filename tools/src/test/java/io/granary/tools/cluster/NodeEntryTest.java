@@ -14,7 +14,7 @@ class NodeEntryTest {
 
     @Test
     void aPrimaryNamesItsSlots() {
-        NodeEntry entry = NodeEntry.parse(
+        NodeEntry entry = parse(
                 ID + " 127.0.0.1:7001@17001 myself,master - 0 1426238317239 4 connected 0-5460 7000");
 
         assertThat(entry.id()).isEqualTo(ID);
@@ -29,7 +29,7 @@ class NodeEntryTest {
 
     @Test
     void slotsOnTheMoveAreNotCounted() {
-        NodeEntry entry = NodeEntry.parse(
+        NodeEntry entry = parse(
                 ID + " 127.0.0.1:7001@17001 master - 0 0 1 connected 1-2 [3-<-" + ID + "] [1->-" + ID + "]");
 
         assertThat(entry.slots()).isEqualTo(List.of(new SlotRange(1, 2)));
@@ -38,7 +38,7 @@ class NodeEntryTest {
 
     @Test
     void aNodeWithoutAnAddressHasNone() {
-        NodeEntry entry = NodeEntry.parse(ID + " :0@0 slave,fail,noaddr " + ID + " 0 0 1 disconnected");
+        NodeEntry entry = parse(ID + " :0@0 slave,fail,noaddr " + ID + " 0 0 1 disconnected");
 
         assertThat(entry.address()).isNull();
         assertThat(entry.failed()).isTrue();
@@ -46,7 +46,7 @@ class NodeEntryTest {
 
     @Test
     void aReplicaNamesItsPrimaryAndItsHost() {
-        NodeEntry entry = NodeEntry.parse(ID + " ::1:7004@17004,host-4 slave,fail? " + ID + " 0 0 1 disconnected");
+        NodeEntry entry = parse(ID + " ::1:7004@17004,host-4 slave,fail? " + ID + " 0 0 1 disconnected");
 
         assertThat(entry.role()).isEqualTo("replica");
         assertThat(entry.primaryId()).isEqualTo(ID);
@@ -57,7 +57,11 @@ class NodeEntryTest {
 
     @Test
     void anythingElseIsRefused() {
-        assertThatThrownBy(() -> NodeEntry.parse("hello"))
+        assertThatThrownBy(() -> parse("hello"))
                 .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("hello");
+    }
+
+    private static NodeEntry parse(String line) {
+        return NodeEntry.parseAll(line).getFirst();
     }
 }

@@ -10,6 +10,7 @@ import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,7 +97,11 @@ class DashboardTest {
 
     @Test
     void thePageIsSmallAndLoadsNothingFromElsewhere() throws IOException, InterruptedException {
-        assertThat(PageFiles.size()).isLessThan(PAGE_BYTES_MAX);
+        long bytes = 0;
+        for (String path : PageFiles.RESOURCES.keySet()) {
+            bytes += Objects.requireNonNull(PageFiles.find(path)).content().length;
+        }
+        assertThat(bytes).isLessThan(PAGE_BYTES_MAX);
         assertThat(page.get("/").headers().firstValue("Content-Security-Policy").orElseThrow()).startsWith("default-src 'none'");
         assertThat(page.get("/").body()).doesNotContain("http://", "https://");
         assertThat(page.get("/uPlot.js").body()).contains("uPlot");

@@ -65,13 +65,13 @@ record MoveTarget(JvmCluster cluster) {
                 FollowState state = follower.state();
                 offsets.clear();
                 for (FollowState.Link link : state.links()) {
-                    offsets.put(link.name(), ends.of(link.address()));
+                    offsets.put(link.name(), ends.of(Address.parse(link.source())));
                 }
                 return state.isFollowing() && offsets.size() == primaries && !offsets.containsValue(FAILED);
             });
             boolean reached = follows && deadline.await(() -> {
                 for (Map.Entry<String, Long> end : offsets.entrySet()) {
-                    if (!follower.hasReached(end.getKey(), end.getValue())) {
+                    if (!follower.ask("REACHED", end.getKey(), end.getValue()).equals("1")) {
                         return false;
                     }
                 }

@@ -30,7 +30,7 @@ final class CostBalanceTest {
     void equalCostsMoveAStretchOfNeighbours() {
         List<Holder> holders = List.of(of("a", 1, new SlotRange(0, 16383)), of("b", 1));
         Plan plan = Rebalance.byCosts(holders, costs(_ -> 60), 2);
-        assertThat(plan.rangeCount()).isEqualTo(1);
+        assertThat(plan.moves()).flatMap(move -> move.slots().ranges()).hasSize(1);
         assertThat(plan.slotCount()).isBetween(8000, 8192);
     }
 
@@ -65,7 +65,7 @@ final class CostBalanceTest {
         List<Holder> holders = List.of(of("a", 0, new SlotRange(0, 8191)), of("b", 1, new SlotRange(8192, 16383)));
         Plan plan = Rebalance.byCosts(holders, costs(_ -> 0), 2);
         assertThat(plan.after(holders).get("a").isEmpty()).isTrue();
-        assertThat(plan.rangeCount()).isEqualTo(1);
+        assertThat(plan.moves()).flatMap(move -> move.slots().ranges()).hasSize(1);
     }
 
     @Test

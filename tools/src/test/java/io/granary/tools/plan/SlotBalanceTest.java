@@ -28,7 +28,7 @@ final class SlotBalanceTest {
     void threeEmptyPrimariesGetHalfOfTheSlotsInOneRangeEach() {
         Plan plan = Rebalance.bySlots(THREE_FULL_THREE_EMPTY, 2);
         assertThat(plan.moves()).hasSize(3);
-        assertThat(plan.rangeCount()).isEqualTo(3);
+        assertThat(plan.moves()).flatMap(move -> move.slots().ranges()).hasSize(3);
         assertThat(plan.after(THREE_FULL_THREE_EMPTY).values()).allSatisfy(slots ->
                 assertThat(slots.size()).isBetween(2730, 2731));
     }
