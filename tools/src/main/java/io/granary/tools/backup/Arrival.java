@@ -24,9 +24,6 @@ import java.util.Set;
  */
 public final class Arrival {
 
-    private static final String PRIMARY_OFFSET = "master_repl_offset";
-    private static final String REPLICA_OFFSET = "slave_repl_offset";
-
     private final Access access;
     private final Deadline deadline;
 
@@ -61,11 +58,11 @@ public final class Arrival {
 
     /** How much of the history of its shard a node has. */
     private long offset(Address node) throws IOException {
-        NodeReport report = Survey.of(List.of(node), access).reports().getFirst();
+        NodeReport report = NodeReport.of(node, access);
         if (!report.reachable()) {
             throw new IOException(node + ": " + report.problem());
         }
-        return report.info().number(report.self().isPrimary() ? PRIMARY_OFFSET : REPLICA_OFFSET);
+        return report.offset();
     }
 
     /**

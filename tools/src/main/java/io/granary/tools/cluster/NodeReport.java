@@ -59,7 +59,8 @@ public record NodeReport(
                 ? new NodeReport(resolved, contact, self, known, cluster, info, keys, told, voters) : this;
     }
 
-    static NodeReport of(Address address, Access access) {
+    /** Asks one node of a cluster. */
+    public static NodeReport of(Address address, Access access) {
         return of(address, access, true);
     }
 
@@ -231,7 +232,7 @@ public record NodeReport(
     }
 
     /** How much of the replication log the node has; -1 if it could not be asked. */
-    long offset() {
+    public long offset() {
         return info.number(isPrimary() ? "master_repl_offset" : "slave_repl_offset");
     }
 

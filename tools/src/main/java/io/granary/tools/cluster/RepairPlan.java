@@ -132,11 +132,9 @@ public final class RepairPlan {
     }
 
     private SlotSet inQuestion() {
-        SlotSet open = SlotSet.of(survey.primaries().stream()
-                .flatMap(primary -> primary.self().open().stream()).mapToInt(OpenSlot::slot));
         SlotSet stray = survey.complaints().map(Complaint::problem).filter(problem -> problem.is(ProblemCode.STRAY_KEYS))
                 .map(NodeProblem::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
-        return SlotSet.ALL.minus(survey.covered()).plus(survey.coveredTwice()).plus(open).plus(stray);
+        return SlotSet.ALL.minus(survey.covered()).plus(survey.coveredTwice()).plus(survey.openSlots()).plus(stray);
     }
 
     private void consider(int slot) {

@@ -167,6 +167,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return primaries().stream().filter(primary -> !primary.isWitness()).toList();
     }
 
+    /** The number of keys of the {@link #primaries}. */
+    public long keys() {
+        return primaries().stream().mapToLong(NodeReport::keys).sum();
+    }
+
     public ClusterVoters voters() {
         return new ClusterVoters(this);
     }
@@ -233,6 +238,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     /** Slots that some reachable primary says it owns. */
     public SlotSet covered() {
         return primaries().stream().map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+    }
+
+    /** Slots that are MIGRATING or IMPORTING on some reachable primary. */
+    public SlotSet openSlots() {
+        return SlotSet.of(primaries().stream().flatMap(primary -> primary.self().open().stream()).mapToInt(OpenSlot::slot));
     }
 
     /** Slots that several reachable primaries say they own. */

@@ -4,7 +4,6 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.OpenSlot;
 import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.Survey;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ public record Plan(List<Job> jobs, List<Gap> gaps, SlotSet withoutReplica) {
         /** The slots that exactly one running primary has as a whole. Adds the others to the gaps. */
         private SlotSet settled(List<Gap> gaps) {
             SlotSet owned = survey.covered();
-            SlotSet open = SlotSet.of(survey.primaries().stream().flatMap(node -> node.self().open().stream()).mapToInt(OpenSlot::slot));
+            SlotSet open = survey.openSlots();
             Stream.of(new Gap(SlotSet.ALL.minus(owned), "no running primary owns them"),
                             new Gap(survey.coveredTwice(), "several primaries claim them"), new Gap(open, "they are moving key by key"))
                     .filter(gap -> !gap.slots().isEmpty()).forEach(gaps::add);

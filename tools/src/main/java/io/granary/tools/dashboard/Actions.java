@@ -126,7 +126,7 @@ final class Actions {
     private Steps planAddNode(Map<String, String> parameters) throws IOException {
         Address address = Address.parse(parameters.getOrDefault("address", "").strip()).resolved();
         Survey survey = survey();
-        NodeReport fresh = Survey.of(List.of(address), access).reports().getFirst();
+        NodeReport fresh = NodeReport.of(address, access);
         fresh.requireReachable();
         try (Links links = new Links(access)) {
             Joining joining = new Joining(survey, fresh, links);

@@ -59,7 +59,7 @@ final class AddNodeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Address address = options.nodes(List.of(newcomer)).getFirst().resolved();
         Survey survey = options.cluster(node).members();
-        NodeReport fresh = Survey.of(List.of(address), options.access()).reports().getFirst();
+        NodeReport fresh = NodeReport.of(address, options.access());
         fresh.requireReachable();
         Deadline deadline = options.deadline();
         try (Links links = new Links(options.access())) {
@@ -140,7 +140,7 @@ final class AddNodeCommand implements Callable<Integer> {
 
     private Integer tell(Survey survey, Address address, NodeReport primary, boolean added) {
         Screen screen = options.screen();
-        NodeReport now = Survey.of(List.of(address), options.access()).reports().getFirst();
+        NodeReport now = NodeReport.of(address, options.access());
         screen.print(ImmutableMap.of("ok", true, "added", added, "node", NodeFacts.of(now)));
         screen.say(screen.good(address + (added ? " is a member now" : " is a member already"))
                 + (primary == null ? "" : ", a replica of " + primary.address()) + "; its id is " + now.id());

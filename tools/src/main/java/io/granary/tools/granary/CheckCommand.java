@@ -4,7 +4,6 @@ import io.granary.slots.Slot;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
@@ -113,7 +112,7 @@ final class CheckCommand implements Callable<Integer> {
                 + (witnesses == 0 ? "" : Table.counted(witnesses, "witness", "witnesses") + ", ")
                 + (down == 0 ? "" : Table.counted(down, "node", "nodes") + " down, ")
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " of " + Table.grouped(Slot.COUNT) + " slots covered"
-                        : Table.counted(survey.primaries().stream().mapToLong(NodeReport::keys).sum(), "key", "keys"));
+                        : Table.counted(survey.keys(), "key", "keys"));
     }
 
     static Map<String, Object> facts(Survey survey, List<Finding> findings) {

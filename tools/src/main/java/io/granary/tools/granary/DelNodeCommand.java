@@ -88,7 +88,7 @@ final class DelNodeCommand implements Callable<Integer> {
     }
 
     private void awaitLoaded(Address node, Deadline deadline) throws IOException {
-        Deadline.Condition loaded = () -> Survey.of(List.of(node), options.access()).reports().stream().noneMatch(NodeReport::loads);
+        Deadline.Condition loaded = () -> !NodeReport.of(node, options.access()).loads();
         if (loaded.holds()) {
             return;
         }

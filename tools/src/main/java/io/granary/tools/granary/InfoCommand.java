@@ -37,7 +37,7 @@ final class InfoCommand implements Callable<Integer> {
         Screen screen = options.screen();
         Survey survey = options.survey(node);
         List<NodeReport> primaries = survey.primaries();
-        long keys = primaries.stream().mapToLong(NodeReport::keys).sum();
+        long keys = survey.keys();
         Table table = table(survey, NodeId.LENGTH);
         if (!table.fits(Screen.width())) {
             table = table(survey, SHORT_ID).narrowed(Screen.width(), DISPENSABLE);

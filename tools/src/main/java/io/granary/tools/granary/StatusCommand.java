@@ -142,13 +142,12 @@ final class StatusCommand implements Callable<Integer> {
         if (survey.isBusy()) {
             return screen.doubtful("No node tells this tool its state now; " + Seeds.OTHER_NODE);
         }
-        long keys = survey.primaries().stream().mapToLong(NodeReport::keys).sum();
         Service.Level level = survey.service().level();
         String verdict = !survey.ok() ? screen.inColour(level, verdict(survey)) + ": "
                 : level == Service.Level.COMPLETE ? screen.good(verdict(survey)) + ": " : "";
         return verdict + Table.counted(survey.reports().size(), "node", "nodes") + ", "
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " of " + Table.grouped(Slot.COUNT) + " slots, " : "")
-                + Table.counted(keys, "key", "keys");
+                + Table.counted(survey.keys(), "key", "keys");
     }
 
     /** For each standalone server inside the cluster that any node has a port for: the node that serves it. */

@@ -121,7 +121,6 @@ final class TopCommand implements Callable<Integer> {
                     each.state());
             operations += Math.max(0, rate);
         }
-        long keys = survey.primaries().stream().mapToLong(NodeReport::keys).sum();
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
         Service service = survey.service();
@@ -133,7 +132,7 @@ final class TopCommand implements Callable<Integer> {
         out.println((!survey.ok() ? "not ok: " : service.level() == Service.Level.COMPLETE ? "ok: " : "")
                 + Table.counted(survey.reports().size(), "node", "nodes") + ", "
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " slots served, " : "")
-                + Table.counted(keys, "key", "keys") + ", " + Table.grouped(operations) + " ops/s");
+                + Table.counted(survey.keys(), "key", "keys") + ", " + Table.grouped(operations) + " ops/s");
         out.flush();
         return text.toString().lines().map(line -> line.substring(0, Math.min(width, line.length())))
                 .collect(Collectors.joining("\n"));

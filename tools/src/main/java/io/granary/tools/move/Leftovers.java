@@ -45,8 +45,7 @@ public final class Leftovers {
     /** Finds the open slots without changing anything. */
     public static Leftovers in(Survey survey, Access access) throws IOException {
         Leftovers found = new Leftovers(survey, access);
-        SlotSet slots = SlotSet.of(survey.primaries().stream()
-                .flatMap(primary -> primary.self().open().stream()).mapToInt(OpenSlot::slot));
+        SlotSet slots = survey.openSlots();
         for (NodeReport primary : survey.primaries()) {
             found.keys.put(primary, StrayKeys.counts(primary, slots, access));
         }

@@ -9,7 +9,6 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
-import io.granary.tools.cluster.Survey;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -186,7 +185,7 @@ final class Migrations implements Way {
     }
 
     private boolean owns(NodeReport target, SlotSet slots) {
-        return slots.minus(Survey.of(List.of(target.address()), access).reports().getFirst().slots()).isEmpty();
+        return slots.minus(NodeReport.of(target.address(), access).slots()).isEmpty();
     }
 
     /**
