@@ -59,7 +59,7 @@ public final class ClusterCopy {
         restoration.prepare(parts, saved);
         restoration.run(parts);
         restoration.closedServers().forEach(problems);
-        restoration.refusedKeys().forEach(problems);
+        restoration.refusals().named().forEach(problems);
         restoration.losses().forEach(problems);
         Arrival arrival = new Arrival(access, patience.get());
         shared.run(target, access, arrival);

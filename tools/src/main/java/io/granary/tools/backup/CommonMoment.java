@@ -26,39 +26,17 @@ import java.util.concurrent.TimeUnit;
  * <p>All primaries are asked at once. When all of them have begun, the owners of the slots must be the same as before. Otherwise,
  * or if a primary was busy and has begun much later than the others, all snapshots are given up and begin again. After the
  * beginning, slots may move: their keys are in the snapshot of the first owner.
+ *
+ * @param survey the cluster at this moment
+ * @param spreadNanos the snapshots began within this time
  */
-final class CommonMoment implements AutoCloseable {
+record CommonMoment(Survey survey, List<Snapshot> snapshots, long spreadNanos) implements AutoCloseable {
 
     private static final int ATTEMPTS_MAX = 20;
 
     /** After this number of attempts, snapshots that do not begin at the same time are accepted. */
     private static final int ATTEMPTS_FOR_SPREAD = 5;
     private static final long GOOD_SPREAD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-    private final Survey survey;
-    private final List<Snapshot> snapshots;
-    private final long spreadNanos;
-
-    private CommonMoment(Survey survey, List<Snapshot> snapshots, long spreadNanos) {
-        this.survey = survey;
-        this.snapshots = snapshots;
-        this.spreadNanos = spreadNanos;
-    }
-
-    /** The cluster at this moment. */
-    Survey survey() {
-        return survey;
-    }
-
-    /** The snapshots, which have begun. */
-    List<Snapshot> snapshots() {
-        return snapshots;
-    }
-
-    /** The snapshots began within this time. */
-    long spreadNanos() {
-        return spreadNanos;
-    }
 
     /** Begins the snapshots of all primaries of the cluster. */
     static CommonMoment begin(Survey cluster, Access access) throws IOException {

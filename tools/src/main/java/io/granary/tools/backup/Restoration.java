@@ -190,14 +190,9 @@ public final class Restoration {
         return expired.get();
     }
 
-    /** Keys that are not in the cluster, because a node does not know the type of their values. */
-    public long refused() {
-        return refusals.values();
-    }
-
-    /** Some of the keys that {@link #refused} counts, with the reasons. */
-    public List<String> refusedKeys() {
-        return refusals.named();
+    /** The keys that the cluster has refused. */
+    public Refusals refusals() {
+        return refusals;
     }
 
     /** What else the cluster has not taken as it is in the files: texts for people. */

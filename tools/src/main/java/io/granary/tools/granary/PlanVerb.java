@@ -60,7 +60,7 @@ final class PlanVerb {
      */
     Survey soundCluster(Seeds seeds, boolean atRest) throws IOException {
         if (atRest) {
-            new EarlierMigrations(seeds.survey(options.access()), options.patientAccess(), screen::say).await();
+            EarlierMigrations.await(seeds.survey(options.access()), options.patientAccess(), screen::say);
         }
         return agreedSurvey(seeds);
     }

@@ -95,7 +95,7 @@ final class ReshapeRun implements Reshaping.Operator {
 
     @Override
     public void finishMigrations(Survey cluster) throws IOException {
-        new EarlierMigrations(cluster, options.patientAccess(), screen::say).await();
+        EarlierMigrations.await(cluster, options.patientAccess(), screen::say);
         Survey now = cluster.again(options.access());
         Leftovers leftovers = slots.leftovers(now);
         slots.show(leftovers);

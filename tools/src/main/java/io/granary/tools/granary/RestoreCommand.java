@@ -189,9 +189,9 @@ final class RestoreCommand implements Callable<Integer> {
         boolean kept = limits.tellEvictions(memory, options.screen());
         List<String> closed = restoration.closedServers();
         closed.forEach(problem -> options.screen().warn("granary: " + problem));
-        if (restoration.refused() > 0) {
-            throw new IOException(Table.counted(restoration.refused(), "key is", "keys are") + " not in the cluster: "
-                    + String.join("; ", restoration.refusedKeys())
+        if (restoration.refusals().values() > 0) {
+            throw new IOException(Table.counted(restoration.refusals().values(), "key is", "keys are") + " not in the cluster: "
+                    + String.join("; ", restoration.refusals().named())
                     + ". When the cluster can take them, --replace with --match restores them alone");
         }
         return kept && closed.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
@@ -241,7 +241,7 @@ final class RestoreCommand implements Callable<Integer> {
         screen.print(ImmutableMap.of(
                 "keys", restoration.keys(),
                 "expired", restoration.expired(),
-                "refused", restoration.refused(),
+                "refused", restoration.refusals().values(),
                 "libraries", restoration.libraries(),
                 "files", files,
                 "shared", shared.restored(),

@@ -368,7 +368,7 @@ public final class Importing implements AutoCloseable {
                     return passWhole(key, lifetime, payload, length, line);
                 }
             }
-            boolean passed = passWhole(key, lifetime, new Payload(length), length, line);
+            boolean passed = passWhole(key, lifetime, new Payload(source.payloads(), length), length, line);
             if (!passed) {
                 source.payloads().copy(length, OutputStream.nullOutputStream());
             }
@@ -429,22 +429,11 @@ public final class Importing implements AutoCloseable {
     }
 
     /** A value on its way from the server to a node. */
-    private final class Payload implements Connection.Streamed {
-
-        private final long length;
-
-        Payload(long length) {
-            this.length = length;
-        }
-
-        @Override
-        public long length() {
-            return length;
-        }
+    private record Payload(Payloads source, long length) implements Connection.Streamed {
 
         @Override
         public void writeTo(OutputStream out) throws IOException {
-            source.payloads().copy(length, out);
+            source.copy(length, out);
         }
     }
 

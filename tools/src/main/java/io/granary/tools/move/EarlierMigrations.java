@@ -20,25 +20,20 @@ import java.util.function.Consumer;
  */
 public final class EarlierMigrations {
 
-    private final Survey survey;
-    private final Access access;
-    private final Consumer<String> tell;
+    private EarlierMigrations() {}
 
-    /** @param tell is called with a line of text for each migration that the tool waits for */
-    public EarlierMigrations(Survey survey, Access access, Consumer<String> tell) {
-        this.survey = survey;
-        this.access = access;
-        this.tell = tell;
-    }
-
-    /** Waits for the migrations. Afterwards, the survey is out of date, even if it showed no migration. */
-    public void await() throws IOException {
+    /**
+     * Waits for the migrations. Afterwards, the survey is out of date, even if it showed no migration.
+     *
+     * @param tell is called with a line of text for each migration that the tool waits for
+     */
+    public static void await(Survey survey, Access access, Consumer<String> tell) throws IOException {
         for (NodeReport primary : survey.primaries()) {
-            await(primary);
+            await(primary, survey, access, tell);
         }
     }
 
-    private void await(NodeReport source) throws IOException {
+    private static void await(NodeReport source, Survey survey, Access access, Consumer<String> tell) throws IOException {
         try (Connection connection = Connection.open(source.address(), access)) {
             List<MigrationJob> jobs = MigrationJob.of(connection);
             for (MigrationJob job : jobs) {

@@ -146,8 +146,8 @@ final class SeveralDatabasesTest {
         Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED,
                 MemoryCheck.allowingAll(survey, ACCESS));
         restoration.run(List.of(new Backup.Part(backup(folder, 2), SlotSet.ALL, false)));
-        assertThat(restoration.refused()).isEqualTo(KEYS);
-        assertThat(restoration.refusedKeys()).isNotEmpty().allMatch(key -> key.contains("the cluster has no database 2"));
+        assertThat(restoration.refusals().values()).isEqualTo(KEYS);
+        assertThat(restoration.refusals().named()).isNotEmpty().allMatch(key -> key.contains("the cluster has no database 2"));
     }
 
     @Test
