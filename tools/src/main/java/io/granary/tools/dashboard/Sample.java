@@ -11,6 +11,8 @@ import io.granary.tools.cluster.ServerReport;
 import io.granary.tools.move.MigrationJob;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +36,26 @@ record Sample(
 
     /** This sample with newer answers. */
     Sample with(Map<Question, Frame> answers, long nowNs) {
-        Sample next = new Sample(nowNs, questions + answers.size(), id, info, cluster, List.of(), self, latencies, migrations,
-                slowCalls, blocked, configuration, null);
-        for (Map.Entry<Question, Frame> answer : answers.entrySet()) {
-            next = next.with(answer.getKey(), answer.getValue());
-        }
-        return next;
+        List<NodeEntry> view = parsed(answers, Question.NODES, reply -> NodeEntry.parseAll(reply.text())).orElse(List.of());
+        return new Sample(nowNs, questions + answers.size(),
+                parsed(answers, Question.ID, Frame::text).orElse(id),
+                parsed(answers, Question.INFO, reply -> InfoText.parse(reply.text())).orElse(info),
+                parsed(answers, Question.CLUSTER, reply -> InfoText.parse(reply.text())).orElse(cluster),
+                view, view.stream().filter(NodeEntry::myself).findFirst().orElse(self),
+                parsed(answers, Question.LATENCY, Latencies::of).orElse(latencies),
+                parsed(answers, Question.MIGRATIONS, Sample::runningJobs).orElse(migrations),
+                parsed(answers, Question.SLOW_CALLS, reply -> SlowCall.all(reply, slowCalls)).orElse(slowCalls),
+                parsed(answers, Question.CLIENTS, reply -> BlockedClient.all(reply.text())).orElse(blocked),
+                parsed(answers, Question.CONFIGURATION, Replies::texts).orElse(configuration),
+                parsed(answers, Question.PROBLEMS, NodeProblem::parseAll).orElse(null));
+    }
+
+    private static <T> Optional<T> parsed(Map<Question, Frame> answers, Question question, Function<Frame, T> parser) {
+        return Optional.ofNullable(answers.get(question)).map(parser);
+    }
+
+    private static List<MigrationJob> runningJobs(Frame reply) {
+        return reply.items().stream().map(Replies::texts).map(MigrationJob::new).filter(MigrationJob::isRunning).toList();
     }
 
     /**
@@ -61,22 +77,6 @@ record Sample(
     /** Whether the node is a server without a cluster. */
     boolean isServer() {
         return ServerReport.isFrom(info);
-    }
-
-    private Sample with(Question question, Frame answer) {
-        List<NodeEntry> view = question == Question.NODES ? NodeEntry.parseAll(answer.text()) : known;
-        return new Sample(atNs, questions,
-                question == Question.ID ? answer.text() : id,
-                question == Question.INFO ? InfoText.parse(answer.text()) : info,
-                question == Question.CLUSTER ? InfoText.parse(answer.text()) : cluster,
-                view, view.stream().filter(NodeEntry::myself).findFirst().orElse(self),
-                question == Question.LATENCY ? Latencies.of(answer) : latencies,
-                question == Question.MIGRATIONS ? answer.items().stream().map(row -> new MigrationJob(Replies.texts(row)))
-                        .filter(MigrationJob::isRunning).toList() : migrations,
-                question == Question.SLOW_CALLS ? SlowCall.all(answer, slowCalls) : slowCalls,
-                question == Question.CLIENTS ? BlockedClient.all(answer.text()) : blocked,
-                question == Question.CONFIGURATION ? Replies.texts(answer) : configuration,
-                question == Question.PROBLEMS ? NodeProblem.parseAll(answer) : problems);
     }
 
     /** A number of INFO, or 0 if the node does not report it. */
