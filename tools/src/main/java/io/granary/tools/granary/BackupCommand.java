@@ -18,7 +18,6 @@ import io.granary.tools.move.MoveStyle;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -92,12 +91,13 @@ final class BackupCommand implements Callable<Integer> {
         taken.files().forEach(file -> warnOfDamage(file.primary().address(), screen));
         List<Path> removed = keep == null ? List.of() : new OldBackups(folder).remove(keep);
         removed.forEach(old -> screen.say("Removed the old backup " + old));
-        Map<String, Object> facts = facts(folder, taken.files());
-        facts.put("spreadMs", spreadMs);
-        facts.put("users", shared == null ? 0 : shared.users().size());
-        facts.put("settings", shared == null ? 0 : shared.settings().size());
-        facts.put("removed", removed.stream().map(Path::toString).toList());
-        screen.print(facts);
+        screen.print(ImmutableMap.of(
+                "folder", folder.toString(),
+                "files", taken.files().stream().map(BackupCommand::facts).toList(),
+                "spreadMs", spreadMs,
+                "users", shared == null ? 0 : shared.users().size(),
+                "settings", shared == null ? 0 : shared.settings().size(),
+                "removed", removed.stream().map(Path::toString).toList()));
         return ExitCode.OK;
     }
 
@@ -120,13 +120,6 @@ final class BackupCommand implements Callable<Integer> {
         new ContinuousBackup(folder, nodes, options.patientAccess(), keep, screen.json() ? screen::warn : screen::say, Clock.SYSTEM)
                 .run(new StopSign());
         return ExitCode.OK;
-    }
-
-    private static Map<String, Object> facts(Path folder, List<Backup.Saved> saved) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("folder", folder.toString());
-        facts.put("files", saved.stream().map(BackupCommand::facts).toList());
-        return facts;
     }
 
     private static Map<String, Object> facts(Backup.Saved saved) {

@@ -1,10 +1,9 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.LocalCluster;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,10 +46,7 @@ final class DownCommand implements Callable<Integer> {
         Screen screen = output.screen(spec);
         screen.say((stopped == 0 ? "No node ran" : Table.counted(stopped, "node", "nodes") + " stopped")
                 + (wipe ? ", data removed" : ""));
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("stopped", stopped);
-        facts.put("wiped", wipe);
-        screen.print(facts);
+        screen.print(ImmutableMap.of("stopped", stopped, "wiped", wipe));
         return ExitCode.OK;
     }
 }

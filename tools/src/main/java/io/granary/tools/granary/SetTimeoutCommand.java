@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
@@ -47,10 +48,7 @@ final class SetTimeoutCommand implements Callable<Integer> {
             }
         }
         Screen screen = options.screen();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("timeoutMs", Integer.parseInt(timeout));
-        facts.put("nodes", nodes);
-        screen.print(facts);
+        screen.print(ImmutableMap.of("timeoutMs", Integer.parseInt(timeout), "nodes", nodes));
         screen.say(Table.counted(nodes.size() - failed, "node", "nodes") + " set"
                 + (failed > 0 ? ", " + screen.bad(failed + " not") : ""));
         return failed > 0 ? ExitCode.FAILED : ExitCode.OK;

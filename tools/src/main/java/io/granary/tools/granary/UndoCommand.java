@@ -253,14 +253,9 @@ final class UndoCommand implements Callable<Integer> {
                         + (status.isRefused() ? "" : ". Repeat the command to continue"));
             }
         }
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", ok);
-        facts.put("restored", restored);
-        facts.put("writtenSince", since);
-        facts.put("inMovedSlots", moved);
-        facts.put("problems", statuses.stream().filter(status -> !status.problem().isEmpty())
-                .map(status -> status.node() + ": " + status.problem()).toList());
-        screen.print(facts);
+        List<String> problems = statuses.stream().filter(status -> !status.problem().isEmpty())
+                .map(status -> status.node() + ": " + status.problem()).toList();
+        screen.print(ImmutableMap.of("ok", ok, "restored", restored, "writtenSince", since, "inMovedSlots", moved, "problems", problems));
         return ok ? ExitCode.OK : ExitCode.FAILED;
     }
 }
