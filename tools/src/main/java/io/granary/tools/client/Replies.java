@@ -1,26 +1,20 @@
 package io.granary.tools.client;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.MapFrame;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads replies that are maps in RESP3, and in RESP2 arrays of keys and values. */
+/** Reads replies that are arrays of keys and values. The tools use RESP2, which has no maps. */
 public final class Replies {
 
     private Replies() {}
 
     public static Map<String, Frame> map(Frame reply) {
         Map<String, Frame> map = new LinkedHashMap<>();
-        if (reply instanceof MapFrame(List<Frame.Pair> pairs)) {
-            pairs.forEach(pair -> map.put(pair.key().text(), pair.value()));
-        } else {
-            List<Frame> items = reply.items();
-            for (int i = 0; i + 1 < items.size(); i += 2) {
-                map.put(items.get(i).text(), items.get(i + 1));
-            }
+        List<Frame> items = reply.items();
+        for (int i = 0; i + 1 < items.size(); i += 2) {
+            map.put(items.get(i).text(), items.get(i + 1));
         }
         return map;
     }
@@ -35,18 +29,5 @@ public final class Replies {
     /** The value in a reply of CONFIG GET; empty if the server does not have the directive, or does not show it to this user. */
     public static String setting(Frame reply) {
         return reply.items().size() < 2 ? "" : reply.items().get(1).text();
-    }
-
-    /** The elements of an array, also of an array of keys and values. */
-    public static List<Frame> flat(Frame reply) {
-        if (reply instanceof MapFrame(List<Frame.Pair> pairs)) {
-            List<Frame> items = new ArrayList<>();
-            pairs.forEach(pair -> {
-                items.add(pair.key());
-                items.add(pair.value());
-            });
-            return items;
-        }
-        return reply.items();
     }
 }

@@ -35,7 +35,7 @@ final class Latencies {
             if (classes == null || OWN.contains(command.getKey())) {
                 continue;
             }
-            List<Frame> items = Replies.flat(classes);
+            List<Frame> items = classes.items();
             long before = 0;
             for (int i = 0; i + 1 < items.size(); i += 2) {
                 long usec = Math.max(1, Long.parseLong(items.get(i).text()));

@@ -1,7 +1,6 @@
 package io.granary.tools.dashboard;
 
 import io.granary.resp.Frame;
-import io.granary.tools.client.Replies;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -31,7 +30,6 @@ final class ReadableText {
         return switch (value) {
             case Frame.Null _ -> "none";
             case Frame.Array(List<Frame> items) -> items.stream().map(ReadableText::line).collect(Collectors.joining(", "));
-            case Frame.MapFrame map -> Replies.flat(map).stream().map(ReadableText::line).collect(Collectors.joining(", "));
             default -> of(value);
         };
     }
