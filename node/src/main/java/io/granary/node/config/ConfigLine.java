@@ -1,5 +1,7 @@
 package io.granary.node.config;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import java.util.ArrayList;
@@ -48,13 +50,8 @@ public final class ConfigLine {
         return Latin1.trimmed(line, " \t\r");
     }
 
-    /** Blank to the C library. */
-    static boolean isBlank(char c) {
-        return c == ' ' || c >= '\t' && c <= '\r';
-    }
-
     private boolean skipBlanks() {
-        while (at < line.length() && isBlank(line.charAt(at))) {
+        while (at < line.length() && isSpace(line.charAt(at))) {
             at++;
         }
         return at < line.length();
@@ -66,7 +63,7 @@ public final class ConfigLine {
             char c = line.charAt(at++);
             if (c == '"' || c == '\'') {
                 boolean closed = c == '"' ? readDoubleQuoted(word) : readSingleQuoted(word);
-                boolean ends = at == line.length() || isBlank(line.charAt(at));
+                boolean ends = at == line.length() || isSpace(line.charAt(at));
                 return closed && ends ? word.toString() : null;
             }
             if (c == ' ' || c == '\n' || c == '\r' || c == '\t') {

@@ -85,9 +85,8 @@ final class ConfigReader {
 
     /** Appends a file, or all files that match a pattern, in the order of their names. A pattern may match no file. */
     private void appendFiles(ConfigText text, String name) throws ConfigFileException {
-        boolean pattern = name.indexOf('*') >= 0 || name.indexOf('?') >= 0 || name.indexOf('[') >= 0;
         try {
-            if (pattern) {
+            if (FilePattern.hasWildcard(name)) {
                 for (Path file : FilePattern.expand(configuration.directory(), Latin1.toUtf8(name))) {
                     appendFile(text, file);
                 }

@@ -11,11 +11,12 @@ final class ConfigUpdate {
     private final Configuration configuration;
     private final List<String> words;
     private final boolean guardedAllowed;
-    private final List<String> names = new ArrayList<>();
-    private final List<Setting> settings = new ArrayList<>();
-    private final List<String> before = new ArrayList<>();
+    private final List<Change> changes = new ArrayList<>();
     private final List<Setting> atSoftDefault = new ArrayList<>();
     private final List<ChangeListener> called = new ArrayList<>();
+
+    /** @param name in lower case; it may be an alias */
+    private record Change(String name, Setting setting, String before, String value) {}
 
     ConfigUpdate(Configuration configuration, List<String> words, boolean guardedAllowed) {
         this.configuration = configuration;
@@ -25,35 +26,33 @@ final class ConfigUpdate {
 
     void run() throws BadValueException {
         for (int i = 0; i < words.size(); i += 2) {
-            find(words.get(i));
+            changes.add(change(words.get(i), words.get(i + 1)));
         }
-        for (int i = 0; i < settings.size(); i++) {
+        for (Change change : changes) {
             try {
-                assign(settings.get(i), words.get(2 * i + 1));
+                assign(change.setting(), change.value());
             } catch (BadValueException refused) {
                 restore();
-                throw failed(names.get(i), String.valueOf(refused.getMessage()));
+                throw failed(change.name(), String.valueOf(refused.getMessage()));
             }
         }
-        String contradiction = configuration.contradiction(names);
+        String contradiction = configuration.contradiction(changes.stream().map(Change::name).toList());
         if (contradiction != null) {
             restore();
-            throw failed(names.getFirst(), contradiction);
+            throw failed(changes.getFirst().name(), contradiction);
         }
-        settings.stream().filter(Setting::isAtSoftDefault).forEach(atSoftDefault::add);
+        changes.stream().map(Change::setting).filter(Setting::isAtSoftDefault).forEach(atSoftDefault::add);
         atSoftDefault.forEach(Setting::markChosen);
-        for (int i = 0; i < settings.size(); i++) {
-            Setting setting = settings.get(i);
-            if (setting.directive().isReloaded() || atSoftDefault.contains(setting) || !setting.raw().equals(before.get(i))) {
-                call(setting, names.get(i));
+        for (Change change : changes) {
+            Setting setting = change.setting();
+            if (setting.directive().isReloaded() || atSoftDefault.contains(setting) || !setting.raw().equals(change.before())) {
+                call(setting, change.name());
             }
         }
-        for (int i = 0; i < settings.size(); i++) {
-            settings.get(i).changedFrom(before.get(i));
-        }
+        changes.forEach(change -> change.setting().changedFrom(change.before()));
     }
 
-    private void find(String asked) throws BadValueException {
+    private Change change(String asked, String value) throws BadValueException {
         String name = Latin1.lower(asked);
         Setting setting = configuration.find(name);
         if (setting == null) {
@@ -66,12 +65,10 @@ final class ConfigUpdate {
         if (directive.isGuarded() && !guardedAllowed) {
             throw failed(asked, "can't set protected config");
         }
-        if (names.contains(name)) {
+        if (changes.stream().anyMatch(earlier -> earlier.name().equals(name))) {
             throw failed(asked, "duplicate parameter");
         }
-        names.add(name);
-        settings.add(setting);
-        before.add(setting.raw());
+        return new Change(name, setting, setting.raw(), value);
     }
 
     /** Gives a setting the value of a CONFIG SET. Calls no listeners. */
@@ -99,9 +96,7 @@ final class ConfigUpdate {
 
     private void restore() {
         atSoftDefault.forEach(Setting::unmarkChosen);
-        for (int i = 0; i < settings.size(); i++) {
-            settings.get(i).assign(before.get(i));
-        }
+        changes.forEach(change -> change.setting().assign(change.before()));
     }
 
     private void callAgain() {

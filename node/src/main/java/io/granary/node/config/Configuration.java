@@ -79,10 +79,7 @@ public final class Configuration {
         }
         new ConfigReader(configuration, input, _ -> true).read(arguments);
         configuration.settle();
-        String contradiction = configuration.contradiction(List.of());
-        if (contradiction != null) {
-            throw ConfigFileException.contradiction(contradiction);
-        }
+        configuration.checkContradictions();
         return configuration;
     }
 
@@ -95,10 +92,7 @@ public final class Configuration {
         Configuration configuration = new Configuration();
         List<String> skipped = List.of("include", "dir", "source", BusSecrets.PROTECTED_MODE);
         new ConfigReader(configuration, new ConfigInput(lines, Map.of()), name -> !skipped.contains(name)).read(ServerArguments.of("-"));
-        String contradiction = configuration.contradiction(List.of());
-        if (contradiction != null) {
-            throw ConfigFileException.contradiction(contradiction);
-        }
+        configuration.checkContradictions();
     }
 
     /** Reads arguments as those of {@code granary-server}, for nodes in tests: {@code "--port", "0", "--dir", folder}. */
@@ -223,7 +217,7 @@ public final class Configuration {
     public Map<String, String> matching(List<String> patterns) {
         Map<String, String> found = new LinkedHashMap<>();
         for (String pattern : patterns) {
-            if (pattern.indexOf('*') < 0 && pattern.indexOf('?') < 0 && pattern.indexOf('[') < 0) {
+            if (!FilePattern.hasWildcard(pattern)) {
                 Setting setting = byName.get(Latin1.lower(pattern));
                 if (setting != null) {
                     found.put(pattern, setting.shown());
@@ -289,9 +283,7 @@ public final class Configuration {
             return;
         }
         try {
-            for (ChangeListener listener : setting.listeners()) {
-                listener.changed();
-            }
+            setting.callListeners();
         } catch (BadValueException refused) {
             throw new IllegalStateException("a part of the node refuses " + directive + " " + number, refused);
         }
@@ -361,10 +353,7 @@ public final class Configuration {
      * @throws BadValueException with the text of the error reply behind its code
      */
     public synchronized void rewrite() throws BadValueException {
-        if (file == null) {
-            throw new BadValueException("The server is running without a config file");
-        }
-        new ConfigRewrite(this, file, false).run();
+        rewrite(false);
     }
 
     /** The names of the settings whose values the node would lose without a {@link #rewrite}. */
@@ -384,10 +373,14 @@ public final class Configuration {
 
     /** Like {@link #rewrite}, but writes a line for every directive, whatever its value is. */
     public synchronized void rewriteAll() throws BadValueException {
+        rewrite(true);
+    }
+
+    private void rewrite(boolean everything) throws BadValueException {
         if (file == null) {
             throw new BadValueException("The server is running without a config file");
         }
-        new ConfigRewrite(this, file, true).run();
+        new ConfigRewrite(this, file, everything).run();
     }
 
     Setting[] settings() {
@@ -441,6 +434,13 @@ public final class Configuration {
             warnings.add("WARNING: Changing databases number from " + databases.raw() + " to " + ofCluster
                     + " since we are in cluster mode");
             databases.assign(ofCluster);
+        }
+    }
+
+    private void checkContradictions() throws ConfigFileException {
+        String contradiction = contradiction(List.of());
+        if (contradiction != null) {
+            throw ConfigFileException.contradiction(contradiction);
         }
     }
 

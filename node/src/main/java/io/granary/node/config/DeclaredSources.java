@@ -1,5 +1,7 @@
 package io.granary.node.config;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import io.granary.sources.SourceDefinition;
 import io.granary.sources.SourceSyntaxException;
 import java.util.ArrayList;
@@ -37,7 +39,7 @@ public final class DeclaredSources {
 
     /** Whether a line without the blanks around it begins a directive that may have further lines. */
     static boolean begins(String line) {
-        return line.length() > NAME.length() && ConfigLine.isBlank(line.charAt(NAME.length()))
+        return line.length() > NAME.length() && isSpace(line.charAt(NAME.length()))
                 && line.regionMatches(true, 0, NAME, 0, NAME.length());
     }
 

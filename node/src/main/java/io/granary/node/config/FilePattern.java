@@ -13,6 +13,10 @@ import java.util.List;
 final class FilePattern {
     private FilePattern() { }
 
+    static boolean hasWildcard(String text) {
+        return text.indexOf('*') >= 0 || text.indexOf('?') >= 0 || text.indexOf('[') >= 0;
+    }
+
     /** The files in the order of their names; folders that cannot be read hold none. */
     static List<Path> expand(Path from, String pattern) {
         Path whole = from.resolve(pattern);
@@ -28,7 +32,7 @@ final class FilePattern {
     }
 
     private static void addMatches(List<Path> out, Path folder, String element) {
-        if (element.indexOf('*') < 0 && element.indexOf('?') < 0 && element.indexOf('[') < 0) {
+        if (!hasWildcard(element)) {
             Path path = folder.resolve(element);
             if (Files.exists(path)) {
                 out.add(path);

@@ -41,7 +41,7 @@ public final class Latin1 {
     }
 
     /** Converts ASCII letters only, so that the result does not depend on the language of the system. */
-    static String lower(String text) {
+    public static String lower(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c >= 'A' && c <= 'Z') {

@@ -58,16 +58,12 @@ public final class MemoryGroupList extends ListedEntries<List<MemoryGroup>> {
             groups.remove(place);
             return;
         }
-        MemoryGroupWords group = new MemoryGroupWords(name);
-        if (place < groups.size()) {
-            group.startFrom(groups.get(place));
+        if (place == groups.size()) {
+            groups.add(new MemoryGroup(name, List.of(), -1, 0, 0, false, null));
         }
+        MemoryGroupWords group = new MemoryGroupWords(groups.get(place));
         group.read(words.subList(1, words.size()));
-        if (place < groups.size()) {
-            groups.set(place, group.complete());
-        } else {
-            groups.add(group.complete());
-        }
+        groups.set(place, group.complete());
     }
 
     private static String text(MemoryGroup group) {

@@ -12,19 +12,16 @@ import org.jspecify.annotations.Nullable;
 final class MemoryGroupWords {
 
     private final String name;
-    private List<String> prefixes = List.of();
-    private int database = -1;
+    private List<String> prefixes;
+    private int database;
     private long limitBytes;
     private long reserveBytes;
     private boolean clusterWide;
     private @Nullable EvictionPolicy policy;
 
-    MemoryGroupWords(String name) {
-        this.name = name;
-    }
-
-    /** Takes what the words do not change from a group that exists. */
-    void startFrom(MemoryGroup group) {
+    /** @param group has the values that the words do not change */
+    MemoryGroupWords(MemoryGroup group) {
+        name = group.name();
         prefixes = group.prefixes();
         database = group.database();
         limitBytes = group.limitBytes();

@@ -1,5 +1,8 @@
 package io.granary.node.config;
 
+import static io.granary.slots.packed.Ascii.isDigit;
+import static io.granary.slots.packed.Ascii.isSpace;
+
 /**
  * Parses a word as a number in one of the three ways of Redis: strictly (string2ll), as a size with a unit (memtoull), or only
  * its numeric beginning (strtoll).
@@ -25,26 +28,13 @@ public final class NumberText {
 
     /** Accepts decimal digits and a minus sign, in the form in which a number is printed: no blanks, no +, no leading zero. */
     boolean readWhole() {
-        return readWhole(text.length());
+        return readWhole(text);
     }
 
-    private boolean readWhole(int length) {
-        int from = length > 0 && text.charAt(0) == '-' ? 1 : 0;
-        if (from == length || length > 20) {
-            return false;
-        }
-        if (text.charAt(from) == '0') {
-            number = 0;
-            return length == 1;
-        }
-        for (int i = from; i < length; i++) {
-            if (!isDigit(text.charAt(i))) {
-                return false;
-            }
-        }
+    private boolean readWhole(String digits) {
         try {
-            number = Long.parseLong(text, 0, length, 10);
-            return true;
+            number = Long.parseLong(digits);
+            return digits.equals(Long.toString(number));
         } catch (NumberFormatException _) {
             return false;
         }
@@ -52,8 +42,7 @@ public final class NumberText {
 
     /** Accepts a whole number from 0 with a percent sign. The result is its negative. */
     boolean readPercent() {
-        int last = text.length() - 1;
-        if (last < 1 || text.charAt(last) != '%' || !readWhole(last) || number < 0) {
+        if (!text.endsWith("%") || !readWhole(text.substring(0, text.length() - 1)) || number < 0) {
             return false;
         }
         number = -number;
@@ -98,7 +87,7 @@ public final class NumberText {
      */
     boolean readPrefix(int radix) {
         int at = 0;
-        while (at < text.length() && ConfigLine.isBlank(text.charAt(at))) {
+        while (at < text.length() && isSpace(text.charAt(at))) {
             at++;
         }
         boolean negative = at < text.length() && text.charAt(at) == '-';
@@ -122,8 +111,10 @@ public final class NumberText {
         return true;
     }
 
-    private static boolean isDigit(char c) {
-        return c >= '0' && c <= '9';
+    /** Accepts a decimal number in a range, as {@link #readPrefix} reads it, if nothing follows it. */
+    boolean readBetween(long least, long most) {
+        readPrefix(10);
+        return atEnd() && number >= least && number <= most;
     }
 
     /** A size in the largest unit that divides it. */

@@ -12,8 +12,7 @@ final class OomScores implements ValueSyntax {
         StringBuilder scores = new StringBuilder();
         for (String word : words) {
             NumberText text = new NumberText(word);
-            text.readPrefix(10);
-            if (!text.atEnd() || text.number() < -2000 || text.number() > 2000) {
+            if (!text.readBetween(-2000, 2000)) {
                 throw new BadValueException("Invalid oom-score-adj-values, elements must be between -2000 and 2000.");
             }
             scores.append(scores.isEmpty() ? "" : " ").append(text.number());

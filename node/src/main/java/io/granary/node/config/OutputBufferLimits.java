@@ -57,10 +57,7 @@ public final class OutputBufferLimits implements ValueSyntax {
 
     private static String limit(String word, boolean seconds) throws BadValueException {
         NumberText text = new NumberText(word);
-        if (seconds) {
-            text.readPrefix(10);
-        }
-        if (seconds ? !text.atEnd() || text.number() < 0 : !text.readBytes()) {
+        if (seconds ? !text.readBetween(0, Long.MAX_VALUE) : !text.readBytes()) {
             throw new BadValueException("Error in hard, soft or soft_seconds setting in buffer limit configuration.");
         }
         return seconds ? Integer.toString((int) text.number()) : Long.toUnsignedString(text.number());

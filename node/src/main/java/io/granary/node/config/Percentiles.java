@@ -1,5 +1,7 @@
 package io.granary.node.config;
 
+import static io.granary.slots.packed.Ascii.isSpace;
+
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;
@@ -42,7 +44,7 @@ public final class Percentiles implements ValueSyntax {
 
     /** A number in C's spelling, or NaN. */
     private static double number(String word) {
-        boolean foreign = word.isEmpty() || ConfigLine.isBlank(word.charAt(0))
+        boolean foreign = word.isEmpty() || isSpace(word.charAt(0))
                 || "dDfF".indexOf(word.charAt(word.length() - 1)) >= 0;
         try {
             return foreign ? infinity(word) : Double.parseDouble(word);

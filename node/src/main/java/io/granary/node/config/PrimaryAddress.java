@@ -15,8 +15,7 @@ final class PrimaryAddress implements ValueSyntax {
             return "";
         }
         NumberText port = new NumberText(words.get(1));
-        port.readPrefix(10);
-        if (port.number() < 0 || port.number() > 65535 || !port.atEnd()) {
+        if (!port.readBetween(0, 65535)) {
             throw new BadValueException("Invalid master port");
         }
         return host + ' ' + port.number();

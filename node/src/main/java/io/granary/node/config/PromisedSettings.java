@@ -59,9 +59,7 @@ public final class PromisedSettings {
         Setting position = configuration.existing(Promise.DIRECTIVE);
         if (!promise.word().equals(position.raw())) {
             position.assign(promise.word());
-            for (ChangeListener listener : position.listeners()) {
-                listener.changed();
-            }
+            position.callListeners();
         }
     }
 

@@ -29,8 +29,7 @@ public final class SavePoints implements ValueSyntax {
         StringBuilder points = new StringBuilder(current);
         for (int i = 0; i < words.size(); i++) {
             NumberText text = new NumberText(words.get(i));
-            text.readPrefix(10);
-            if (!text.atEnd() || text.number() < (i % 2 == 0 ? 1 : 0)) {
+            if (!text.readBetween(i % 2 == 0 ? 1 : 0, Long.MAX_VALUE)) {
                 throw refused();
             }
             points.append(points.isEmpty() ? "" : " ").append(i % 2 == 0 ? text.number() : (int) text.number());

@@ -55,10 +55,9 @@ public final class SeedNodes implements ValueSyntax {
         int colon = word.lastIndexOf(':');
         String host = colon < 0 ? "" : word.substring(0, colon);
         NumberText port = new NumberText(word.substring(colon + 1));
-        port.readPrefix(10);
         boolean brackets = host.startsWith("[") && host.endsWith("]");
         boolean isHost = !host.isEmpty() && (brackets ? host.length() > 2 : host.indexOf(':') < 0);
-        if (!isHost || word.endsWith(":") || !port.atEnd() || port.number() < 1 || port.number() > PORT_MOST) {
+        if (!isHost || !port.readBetween(1, PORT_MOST)) {
             throw new BadValueException("'" + word + "' is not a host and a port, like node1:6379");
         }
     }

@@ -47,6 +47,12 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
         return listeners;
     }
 
+    final void callListeners() throws BadValueException {
+        for (ChangeListener listener : listeners) {
+            listener.changed();
+        }
+    }
+
     /** Takes a value that the directive's syntax has produced. */
     final void assign(String value) {
         decode(value);

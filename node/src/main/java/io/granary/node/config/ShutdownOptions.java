@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The syntax of what a signal does: {@code default}, or a set of the words of SHUTDOWN. */
 final class ShutdownOptions implements ValueSyntax {
-    private static final String[] ORDER = {"save", "nosave", "now", "force", "safe", "failover"};
+    private static final List<String> ORDER = List.of("save", "nosave", "now", "force", "safe", "failover");
 
     private final OneOf words = new OneOf("default", "save", "nosave", "now", "force", "safe", "failover");
     /** Redis does not know {@code safe} and {@code failover}, and its refusal is kept. */
@@ -12,33 +12,15 @@ final class ShutdownOptions implements ValueSyntax {
 
     @Override
     public String parse(List<String> given, String current) throws BadValueException {
-        int set = 0;
-        for (String word : given) {
-            String known = words.canonical(word);
-            if (known == null) {
-                throw wordsOfRedis.refused();
-            }
-            for (int i = 0; i < ORDER.length; i++) {
-                set |= ORDER[i].equals(known) ? 1 << i : 0;
-            }
-        }
-        if (given.isEmpty()) {
+        List<String> known = given.stream().map(words::canonical).toList();
+        if (known.isEmpty() || known.contains(null)) {
             throw wordsOfRedis.refused();
         }
-        if ((set & 3) == 3) {
+        if (known.contains("save") && known.contains("nosave")) {
             throw new BadValueException("shutdown options SAVE and NOSAVE can't be used simultaneously");
         }
-        return spelled(set);
-    }
-
-    private static String spelled(int set) {
-        StringBuilder text = new StringBuilder();
-        for (int i = 0; i < ORDER.length; i++) {
-            if ((set & 1 << i) != 0) {
-                text.append(text.isEmpty() ? "" : " ").append(ORDER[i]);
-            }
-        }
-        return text.isEmpty() ? "default" : text.toString();
+        String options = String.join(" ", ORDER.stream().filter(known::contains).toList());
+        return options.isEmpty() ? "default" : options;
     }
 
     @Override

@@ -29,8 +29,7 @@ public record Subnet(InetAddress network, int prefix) {
         int prefix = bits;
         if (slash >= 0) {
             NumberText text = new NumberText(network.substring(slash + 1));
-            text.readPrefix(10);
-            if (!text.atEnd() || text.number() < 0 || text.number() > bits) {
+            if (!text.readBetween(0, bits)) {
                 throw new BadValueException("the prefix of '" + network + "' is not between 0 and " + bits);
             }
             prefix = (int) text.number();
