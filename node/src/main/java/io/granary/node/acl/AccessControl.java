@@ -26,14 +26,13 @@ public final class AccessControl {
     private final Configuration configuration;
     private final NodeLog log;
     private final TextSetting password;
-    private final AclLog denials;
     private final Users users;
     private final @Nullable AclFile file;
 
     public AccessControl(Configuration configuration, Supplier<? extends CommandTable<?>> table, NodeLog log) {
         this.configuration = configuration;
         this.log = log;
-        denials = new AclLog(configuration.number("acllog-max-len")::value);
+        AclLog denials = new AclLog(configuration.number("acllog-max-len")::value);
         users = new Users(table, () -> configuration.choice("acl-pubsub-default").is("allchannels"), denials);
         Path path = configuration.path("aclfile");
         file = path == null ? null : new AclFile(users, new FileDisk(), path, configuration.text("aclfile").raw());
@@ -49,7 +48,7 @@ public final class AccessControl {
     }
 
     public AclLog denials() {
-        return denials;
+        return users.log();
     }
 
     /** Null without {@code aclfile}. */

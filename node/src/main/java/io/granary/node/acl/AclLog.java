@@ -1,6 +1,7 @@
 package io.granary.node.acl;
 
 import io.granary.node.acl.Denial.Reason;
+import io.granary.node.config.Latin1;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -26,7 +27,7 @@ public final class AclLog {
 
         /** As ACL LOG shows it. */
         public String text() {
-            return RuleText.lower(name());
+            return Latin1.lower(name());
         }
     }
 

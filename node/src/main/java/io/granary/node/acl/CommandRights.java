@@ -1,5 +1,6 @@
 package io.granary.node.acl;
 
+import io.granary.node.config.Latin1;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
@@ -35,7 +36,7 @@ record CommandRights(boolean all, BitSet exceptions, Map<Integer, Set<String>> f
     private boolean allowFirstArgument(Command<?> command, Request request) {
         Set<String> allowed = firstArguments.get(command.index());
         return allowed != null && request.count() > 1 && request.length(1) <= FIRST_ARGUMENT_BYTES_MAX
-                && allowed.contains(RuleText.lower(request.toText(1)));
+                && allowed.contains(Latin1.lower(request.toText(1)));
     }
 
     /** As ACL LIST shows it: {@code "+@all -get"}. */

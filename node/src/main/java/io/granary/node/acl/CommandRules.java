@@ -1,6 +1,7 @@
 package io.granary.node.acl;
 
 import io.granary.node.acl.BadRuleException.Problem;
+import io.granary.node.config.Latin1;
 import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import java.util.ArrayList;
@@ -59,11 +60,11 @@ final class CommandRules {
         boolean allow = rule.charAt(0) == '+';
         String name = rule.substring(1);
         if (!allow && !commands.has(name) && commands.mayForbid(name)) {
-            keep(RuleText.lower(name), false);
+            keep(Latin1.lower(name), false);
         } else if (name.startsWith("@")) {
             setCategory(name, allow);
         } else if (commands.isMissing(name)) {
-            keep(RuleText.lower(name), allow);
+            keep(Latin1.lower(name), allow);
         } else if (allow && name.indexOf('|') >= 0) {
             allowSubcommand(name);
         } else {
@@ -83,14 +84,14 @@ final class CommandRules {
     private void setCategory(String name, boolean allow) throws BadRuleException {
         AclCategory category = require(AclCategory.named(name.substring(1)));
         commands.of(category).forEach(command -> set(command, allow));
-        keep(RuleText.lower(name), allow);
+        keep(Latin1.lower(name), allow);
     }
 
     /** Allows a subcommand. For a command without subcommands it allows one first argument instead. */
     private void allowSubcommand(String name) throws BadRuleException {
         int bar = name.lastIndexOf('|');
         Command<?> command = require(commands.find(name.substring(0, bar)));
-        String argument = RuleText.lower(name.substring(bar + 1));
+        String argument = Latin1.lower(name.substring(bar + 1));
         if (command.container() != null) {
             throw new BadRuleException(Problem.ARGUMENT_OF_SUBCOMMAND);
         }
@@ -102,7 +103,7 @@ final class CommandRules {
         } else {
             set(require(commands.find(name)), true);
         }
-        keep(RuleText.lower(name), true);
+        keep(Latin1.lower(name), true);
     }
 
     /** Changes the right to a command and to all its subcommands. */

@@ -1,5 +1,6 @@
 package io.granary.node.acl;
 
+import io.granary.node.config.Latin1;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ public record Denial(Reason reason, int argument, @Nullable String database) {
 
         /** As ACL LOG shows it. */
         public String text() {
-            return RuleText.lower(name()).replace('_', '-');
+            return Latin1.lower(name()).replace('_', '-');
         }
     }
 

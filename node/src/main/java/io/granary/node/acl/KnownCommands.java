@@ -1,5 +1,6 @@
 package io.granary.node.acl;
 
+import io.granary.node.config.Latin1;
 import io.granary.node.config.RedisCommands;
 import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
@@ -53,7 +54,7 @@ final class KnownCommands {
 
     /** Whether Redis has a command that this version does not have. Rules may still name such a command. */
     boolean isMissing(String name) {
-        String command = RuleText.lower(name).split("\\|", 2)[0];
+        String command = Latin1.lower(name).split("\\|", 2)[0];
         return find(command) == null && command.indexOf('.') < 0 && RedisCommands.has(command);
     }
 
@@ -63,7 +64,7 @@ final class KnownCommands {
      * a module of Redis has, because a mistake would leave the user a right that it should lose.
      */
     boolean mayForbid(String name) {
-        String lower = RuleText.lower(name);
+        String lower = Latin1.lower(name);
         if (lower.isEmpty() || lower.equals("@") || RuleText.hasBlanks(lower)) {
             return false;
         }

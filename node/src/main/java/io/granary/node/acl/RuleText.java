@@ -1,5 +1,7 @@
 package io.granary.node.acl;
 
+import io.granary.slots.packed.Ascii;
+
 /** Texts in rules and names of users: one character for each byte. */
 final class RuleText {
 
@@ -7,13 +9,6 @@ final class RuleText {
 
     /** Whether a text contains blanks or zero bytes. They would make the output of ACL LIST ambiguous. */
     static boolean hasBlanks(String text) {
-        return text.chars().anyMatch(c -> c == ' ' || (c >= '\t' && c <= '\r') || c == 0);
-    }
-
-    /** ASCII letters in lower case; other bytes are no letters. */
-    static String lower(String text) {
-        StringBuilder lower = new StringBuilder(text.length());
-        text.chars().forEach(c -> lower.append((char) (c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c)));
-        return lower.toString();
+        return text.chars().anyMatch(c -> Ascii.isSpace(c) || c == 0);
     }
 }

@@ -1,6 +1,7 @@
 package io.granary.node.acl;
 
 import io.granary.node.acl.BadRuleException.Problem;
+import io.granary.node.config.Latin1;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,7 +44,7 @@ final class SelectorRules {
 
     /** Applies a rule about commands, keys, channels or databases. */
     void apply(String rule) throws BadRuleException {
-        switch (RuleText.lower(rule)) {
+        switch (Latin1.lower(rule)) {
             case "allkeys", "~*" -> setAllKeys(true);
             case "resetkeys" -> setAllKeys(false);
             case "allchannels", "&*" -> setAllChannels(true);
@@ -67,7 +68,7 @@ final class SelectorRules {
     }
 
     private void applyPattern(String rule) throws BadRuleException {
-        if (RuleText.lower(rule).startsWith(DatabaseRule.PREFIX)) {
+        if (Latin1.lower(rule).startsWith(DatabaseRule.PREFIX)) {
             databases = DatabaseRule.numbers(rule);
             return;
         }
@@ -94,7 +95,7 @@ final class SelectorRules {
     }
 
     private static int permissions(String letters) throws BadRuleException {
-        return switch (RuleText.lower(letters)) {
+        return switch (Latin1.lower(letters)) {
             case "r" -> KeyPattern.READ;
             case "w" -> KeyPattern.WRITE;
             case "rw", "wr" -> KeyPattern.READ_WRITE;

@@ -2,6 +2,7 @@ package io.granary.node.acl;
 
 import io.granary.node.acl.BadRuleException.Problem;
 import io.granary.node.config.ConfigLine;
+import io.granary.node.config.Latin1;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -119,7 +120,7 @@ final class UserRulesBuilder {
 
     /** Applies one rule; an empty one changes nothing. */
     void apply(String rule) throws BadRuleException {
-        String lower = RuleText.lower(rule);
+        String lower = Latin1.lower(rule);
         if (lower.equals("clearselectors")) {
             others.clear();
         } else if (rule.startsWith("(")) {

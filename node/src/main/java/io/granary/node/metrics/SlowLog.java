@@ -85,14 +85,7 @@ public final class SlowLog {
 
     /** The newest entries, at most {@code count}, all when negative. */
     public synchronized List<Entry> newest(long count) {
-        List<Entry> newest = new ArrayList<>();
-        for (Entry entry : entries) {
-            if (count >= 0 && newest.size() >= count) {
-                break;
-            }
-            newest.add(entry);
-        }
-        return newest;
+        return entries.stream().limit(count < 0 ? Long.MAX_VALUE : count).toList();
     }
 
     public synchronized int size() {

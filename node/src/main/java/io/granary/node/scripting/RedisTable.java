@@ -8,6 +8,7 @@ import io.granary.lua.LuaTable;
 import io.granary.lua.Results;
 import io.granary.node.config.Latin1;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.Digest;
 import io.granary.node.system.Version;
 import io.granary.resp.DoubleText;
 import io.granary.resp.Request;
@@ -20,11 +21,8 @@ import io.netty.buffer.Unpooled;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -272,16 +270,7 @@ final class RedisTable {
             throw call.raise(error(call.state, "ERR wrong number of arguments"));
         }
         boolean isText = call.get(1) instanceof LuaString || call.get(1) instanceof Double;
-        return LuaString.of(sha1(isText ? call.string(1).bytes() : new byte[0]));
-    }
-
-    /** The SHA1 of some bytes in small hexadecimal digits. */
-    static String sha1(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return LuaString.of(Digest.SHA_1.hex(isText ? call.string(1).bytes() : new byte[0]));
     }
 
     private static Object statusReply(Call call) {

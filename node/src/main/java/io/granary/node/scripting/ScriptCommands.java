@@ -18,6 +18,7 @@ import io.granary.lua.LuaString;
 import io.granary.lua.library.cjson.JsonSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.Digest;
 import io.granary.resp.Request;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
@@ -182,7 +183,7 @@ public final class ScriptCommands {
     @Nullable Script find(Command<?> command, Request request) {
         return switch (command.fullName()) {
             case "evalsha", "evalsha_ro" -> cache.find(request.toText(1, SHA1_DIGITS).toLowerCase(Locale.ROOT));
-            case "eval", "eval_ro" -> cache.find(RedisTable.sha1(text(request, 1)));
+            case "eval", "eval_ro" -> cache.find(Digest.SHA_1.hex(text(request, 1)));
             default -> null;
         };
     }
@@ -202,7 +203,7 @@ public final class ScriptCommands {
 
     private Script evaluated(NodeCall call) {
         byte[] text = text(call.request(), 1);
-        String name = RedisTable.sha1(text);
+        String name = Digest.SHA_1.hex(text);
         Script script = cache.find(name);
         if (script == null) {
             script = Script.of(name, LuaString.of(text), memory);
@@ -215,7 +216,7 @@ public final class ScriptCommands {
 
     private void load(NodeCall call) {
         byte[] text = text(call.request(), 2);
-        String name = RedisTable.sha1(text);
+        String name = Digest.SHA_1.hex(text);
         if (call.session().relocation().replaying()) {
             cache.keep(name, text);
         } else if (!cache.isLoaded(name)) {

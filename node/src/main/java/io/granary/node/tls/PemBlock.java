@@ -1,8 +1,8 @@
 package io.granary.node.tls;
 
+import io.granary.node.config.FileText;
+import io.granary.node.config.Latin1;
 import java.io.IOException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,15 +41,7 @@ record PemBlock(String label, Map<String, String> headers, byte[] content) {
         if (Files.size(file) > FILE_BYTES_MAX) {
             throw new IOException("the file is too large for certificates or keys");
         }
-        return parse(text(Files.readAllBytes(file)));
-    }
-
-    /** Decodes the text. Editors on Windows write a byte-order mark before it, and sometimes two bytes for each character. */
-    private static String text(byte[] bytes) {
-        int first = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << 8 | (bytes[1] & 0xFF);
-        Charset charset = first == 0xFFFE || first == 0xFEFF ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        String text = new String(bytes, charset);
-        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        return parse(Latin1.toUtf8(FileText.of(Files.readAllBytes(file))));
     }
 
     static List<PemBlock> parse(String text) throws IOException {

@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.lua.LuaString;
+import io.granary.node.system.Digest;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +18,7 @@ final class ScriptCacheTest {
 
     private static Script script(int number) {
         byte[] text = ("return '" + "x".repeat(number) + "'").getBytes(StandardCharsets.US_ASCII);
-        return Script.of(RedisTable.sha1(text), LuaString.of(text), new ScriptMemory());
+        return Script.of(Digest.SHA_1.hex(text), LuaString.of(text), new ScriptMemory());
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.granary.modules.search.AllShards;
 import io.granary.modules.search.ClusterStatistics;
 import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.NodeSearch;
+import io.granary.node.config.Latin1;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.shards.Shards;
 import io.granary.resp.Frame;
@@ -12,7 +13,6 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -65,7 +65,7 @@ final class ClientSearch implements AllShards {
     }
 
     private byte[][] followedBy(List<String> options) {
-        return Stream.concat(Arrays.stream(arguments), bytes(options)).toArray(byte[][]::new);
+        return Stream.concat(Arrays.stream(arguments), options.stream().map(Latin1::bytes)).toArray(byte[][]::new);
     }
 
     @Override
@@ -106,11 +106,7 @@ final class ClientSearch implements AllShards {
 
     @Override
     public List<Frame> ask(List<String> other, RowMemory memory) {
-        return ask(bytes(other).toArray(byte[][]::new), ClusterStatistics.NONE, memory);
-    }
-
-    private static Stream<byte[]> bytes(List<String> words) {
-        return words.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1));
+        return ask(other.stream().map(Latin1::bytes).toArray(byte[][]::new), ClusterStatistics.NONE, memory);
     }
 
     /** As on a single node, a search waits while an index reads the keys that were there before it, for example after a restart. */

@@ -10,6 +10,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.HelpText;
 import io.netty.channel.socket.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SentinelReplies {
 
-    private static final List<String> HELP = List.of(
-            "SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+    private static final HelpText HELP = new HelpText(
             "CKQUORUM <master-name>", "    Check if the other voters could elect a replica if the master failed now.",
             "FAILOVER <master-name> [COORDINATED]", "    Let a replica take over without a loss of writes.",
             "GET-MASTER-ADDR-BY-NAME <master-name>", "    Return the ip and port number of the master with that name.",
@@ -35,8 +35,7 @@ final class SentinelReplies {
             "MASTERS", "    Show a list of monitored masters and their state.",
             "MYID", "    Return the ID of the Sentinel instance.",
             "REPLICAS <master-name>", "    Show a list of the replicas that serve reads, and their state.",
-            "SENTINELS <master-name>", "    Show a list of Sentinel instances for this master and their state.",
-            "HELP", "    Print this help.");
+            "SENTINELS <master-name>", "    Show a list of Sentinel instances for this master and their state.");
     private static final CommandException NO_SERVER = Errors.err("No such master with that name");
 
     private final SocketChannel client;
@@ -71,10 +70,7 @@ final class SentinelReplies {
                 now.servers().forEach((name, place) -> server(name, place, now, reply));
             }
             case "myid" -> reply.bulk(now.view().myself().id().hex());
-            case "help" -> {
-                reply.array(HELP.size());
-                HELP.forEach(reply::status);
-            }
+            case "help" -> HELP.write(request, reply);
             case "get-master-addr-by-name", "get-primary-addr-by-name" -> address(now.servers().get(request.toText(2)), reply);
             default -> ofServer(subcommand, request.toText(2), now, reply);
         }

@@ -2,12 +2,12 @@ package io.granary.node.features.sentinel;
 
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The channels and patterns of one client of the Sentinel. */
@@ -26,7 +26,7 @@ final class Subscriptions {
 
     /** Runs SUBSCRIBE or PSUBSCRIBE. */
     void add(String command, Request request, ReplyWriter reply) {
-        List<String> names = arguments(request);
+        List<String> names = Arguments.texts(request, 1);
         Set<String> after = new LinkedHashSet<>(of(command));
         after.addAll(names);
         if (after.size() > NAMES_MAX || names.stream().anyMatch(name -> name.length() > NAME_BYTES_MAX)) {
@@ -41,7 +41,7 @@ final class Subscriptions {
 
     /** Runs UNSUBSCRIBE or PUNSUBSCRIBE. */
     void remove(String command, Request request, ReplyWriter reply) {
-        List<String> names = request.count() > 1 ? arguments(request) : List.copyOf(of(command));
+        List<String> names = request.count() > 1 ? Arguments.texts(request, 1) : List.copyOf(of(command));
         if (names.isEmpty()) {
             confirm(command, null, reply);
         }
@@ -53,10 +53,6 @@ final class Subscriptions {
 
     private Set<String> of(String command) {
         return command.startsWith("p") ? patterns : channels;
-    }
-
-    private static List<String> arguments(Request request) {
-        return IntStream.range(1, request.count()).mapToObj(request::toText).toList();
     }
 
     private void confirm(String command, @Nullable String name, ReplyWriter reply) {

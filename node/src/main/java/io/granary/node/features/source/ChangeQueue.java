@@ -1,5 +1,7 @@
 package io.granary.node.features.source;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.node.dispatch.InternalCommands;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CommandException;
@@ -184,9 +186,5 @@ final class ChangeQueue {
                 bytes("XADD"), rejected(entry.slot()), bytes("MAXLEN"), bytes(Integer.toString(REJECTED_MAX)), bytes("*"),
                 bytes("key"), entry.key(), bytes("error"), reason.getBytes(StandardCharsets.UTF_8),
                 bytes("version"), bytes(Long.toString(entry.version())), bytes("change"), entry.encoded());
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -1,5 +1,7 @@
 package io.granary.node.features.source;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.source.KeyLoad.End;
@@ -191,9 +193,5 @@ final class Loads {
             }
         }
         return commands;
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

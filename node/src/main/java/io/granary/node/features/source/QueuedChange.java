@@ -1,5 +1,7 @@
 package io.granary.node.features.source;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
@@ -82,9 +84,5 @@ record QueuedChange(long version, @Nullable Row row, boolean writable) {
             fields.put(new String(((Frame.Bulk) pairs.get(i)).bytes(), StandardCharsets.UTF_8), ((Frame.Bulk) pairs.get(i + 1)).bytes());
         }
         return new Row.Fields(fields);
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

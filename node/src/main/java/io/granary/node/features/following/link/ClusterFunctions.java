@@ -1,5 +1,7 @@
 package io.granary.node.features.following.link;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
@@ -8,13 +10,12 @@ import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Sends the functions of the upstream, which belong to no slot, to each primary of this cluster. This is idempotent. */
 final class ClusterFunctions {
 
-    private static final byte[] REPLACE = "REPLACE".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] REPLACE = bytes("REPLACE");
 
     private final LinkServices services;
 
@@ -24,7 +25,7 @@ final class ClusterFunctions {
 
     /** Loads a library from the snapshot. */
     void load(NativeBytes code) throws IOException {
-        send(RequestEncoder.encode(word("FUNCTION"), word("LOAD"), REPLACE, code.toArray()));
+        send(RequestEncoder.encode(bytes("FUNCTION"), bytes("LOAD"), REPLACE, code.toArray()));
     }
 
     /** Repeats a change of the functions: a FUNCTION LOAD, DELETE, FLUSH or RESTORE. */
@@ -39,10 +40,6 @@ final class ClusterFunctions {
     private static byte[] replacing(Request request, byte[][] words) {
         return request.is(1, "LOAD") ? RequestEncoder.encode(words[0], words[1], REPLACE, words[words.length - 1])
                 : RequestEncoder.encode(words[0], words[1], words[2], REPLACE);
-    }
-
-    private static byte[] word(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     private void send(byte[] request) throws IOException {
