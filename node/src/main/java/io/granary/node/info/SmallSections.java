@@ -2,6 +2,7 @@ package io.granary.node.info;
 
 import io.granary.node.client.WriteLease;
 import io.granary.node.info.InfoWriter.Part;
+import io.granary.node.info.Section.Shown;
 import io.granary.node.metrics.Statistics;
 import io.granary.slots.keyspace.ActiveExpiry;
 import io.granary.slots.keyspace.Keyspace;
@@ -9,7 +10,6 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /**
  * The sections of a few lines: {@code # Modules}, {@code # Cluster}, {@code # Keyspace}, {@code # Debug}, {@code # Lease} and
@@ -18,32 +18,6 @@ import java.util.function.Consumer;
 public final class SmallSections {
 
     private SmallSections() {}
-
-    /** When INFO shows a section. */
-    enum Shown {
-        BY_DEFAULT,
-        /** For {@code all}, {@code everything} and its name. */
-        WITH_ALL,
-        BY_NAME
-    }
-
-    record Section(String heading, Shown shown, Consumer<InfoWriter> lines) implements InfoSection {
-
-        @Override
-        public boolean shownByDefault() {
-            return shown == Shown.BY_DEFAULT;
-        }
-
-        @Override
-        public boolean shownWithAll() {
-            return shown != Shown.BY_NAME;
-        }
-
-        @Override
-        public void write(InfoWriter out) {
-            lines.accept(out);
-        }
-    }
 
     /** One line for each module. */
     public static InfoSection modules() {

@@ -7,6 +7,8 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.info.InfoSection;
+import io.granary.node.info.Section;
+import io.granary.node.info.Section.Shown;
 import io.granary.node.network.EventLoops;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
@@ -19,6 +21,8 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** The periodic work on the search indexes that lie in one slot. A node has these with and without a cluster. */
@@ -55,21 +59,33 @@ public final class LocalIndexes implements NodeFeature {
 
     @Override
     public List<InfoSection> sections() {
-        return List.of(new SearchSection(keyspace, ofCluster));
+        // the count visits all slots, so only its name shows the section
+        return List.of(new Section("Search", Shown.BY_NAME, out -> out.field("search_number_of_indexes", count())));
+    }
+
+    private long count() {
+        return ofCluster.present().indexes().size() + bySlot(keyspace, 0).values().stream().mapToLong(Indexes::count).sum();
+    }
+
+    /** The indexes of a database. This takes no lock, so an index that has just been created may be missing. */
+    static Map<Integer, Indexes> bySlot(Keyspace keyspace, int database) {
+        Map<Integer, Indexes> found = new TreeMap<>();
+        int first = keyspace.numbers().homeSlot(database);
+        int end = keyspace.numbers().areDistributed(database) ? keyspace.slots() : first + 1;
+        for (int slot = first; slot < end; slot++) {
+            SlotStore store = keyspace.storeIfPresent(database, slot);
+            if (store != null && store.follower() instanceof Indexes indexes) {
+                found.put(slot, indexes);
+            }
+        }
+        return found;
     }
 
     @Override
     public void report(ProblemReport report) {
         List<String> unfit = new ArrayList<>();
         for (int database = 0; database < keyspace.databases() && keyspace.events().areFollowed(); database++) {
-            boolean distributed = keyspace.numbers().areDistributed(database);
-            int first = distributed ? 0 : keyspace.numbers().homeSlot(database);
-            for (int slot = first; slot < (distributed ? keyspace.slots() : first + 1); slot++) {
-                SlotStore store = keyspace.storeIfPresent(database, slot);
-                if (store != null && store.follower() instanceof Indexes indexes) {
-                    unfit.addAll(indexes.unfit());
-                }
-            }
+            bySlot(keyspace, database).values().forEach(indexes -> unfit.addAll(indexes.unfit()));
         }
         reportUnfit(unfit, report);
     }

@@ -7,8 +7,8 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,14 +37,9 @@ final class TemporaryIndexes {
             return;
         }
         for (int database = 0; database < keyspace.databases(); database++) {
-            boolean distributed = keyspace.numbers().areDistributed(database);
-            int first = distributed ? 0 : keyspace.numbers().homeSlot(database);
-            int end = distributed ? keyspace.slots() : first + 1;
-            for (int slot = first; slot < end; slot++) {
-                SlotStore store = keyspace.storeIfPresent(database, slot);
-                // read without the lock: the next turn sees a new index
-                if (store != null && store.follower() instanceof Indexes indexes && indexes.haveTemporary()) {
-                    dropForgotten(database, slot);
+            for (Map.Entry<Integer, Indexes> slot : LocalIndexes.bySlot(keyspace, database).entrySet()) {
+                if (slot.getValue().haveTemporary()) {
+                    dropForgotten(database, slot.getKey());
                 }
             }
         }

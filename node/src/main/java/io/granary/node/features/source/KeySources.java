@@ -13,6 +13,8 @@ import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.features.source.SourceList.Found;
 import io.granary.node.info.InfoSection;
+import io.granary.node.info.Section;
+import io.granary.node.info.Section.Shown;
 import io.granary.node.log.NodeLog;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.StartFailure;
@@ -110,7 +112,8 @@ public final class KeySources implements NodeFeature, SourcedKeys {
 
     @Override
     public List<InfoSection> sections() {
-        return List.of(new SourcesSection(this));
+        return List.of(new Section("Sources", any() ? Shown.BY_DEFAULT : Shown.BY_NAME,
+                out -> all().forEach(source -> out.parts("source_" + source.definition().name(), source.figures()))));
     }
 
     /** Opens the sources. */
