@@ -217,7 +217,7 @@ public final class IndexCommands {
     }
 
     /** Writes a set of texts. */
-    static void replySet(ReplyWriter reply, Collection<String> texts) {
+    public static void replySet(ReplyWriter reply, Collection<String> texts) {
         reply.set(texts.size());
         texts.forEach(reply::bulk);
     }

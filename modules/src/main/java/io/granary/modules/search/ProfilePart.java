@@ -7,8 +7,10 @@ import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 
 /**
  * A part of a query in the reply of FT.PROFILE.
@@ -87,20 +89,20 @@ record ProfilePart(String type, long documents, List<ProfilePart> parts) {
 
     /** The sum of what several nodes have sent for the same query. */
     static ProfilePart sum(List<Frame> nodes) {
-        return nodes.stream().map(node -> read(node.items(), new int[1])).reduce(ProfilePart::plus).orElseThrow();
+        return nodes.stream().map(node -> read(new ArrayDeque<>(node.items()))).reduce(ProfilePart::plus).orElseThrow();
     }
 
-    private static ProfilePart read(List<Frame> entries, int[] next) {
-        int at = next[0];
-        if (at + ENTRIES > entries.size()) {
+    private static ProfilePart read(Queue<Frame> entries) {
+        if (entries.size() < ENTRIES) {
             throw ValueFrames.malformed();
         }
-        next[0] += ENTRIES;
+        String type = entries.remove().text();
+        long documents = ValueFrames.number(entries.remove());
         List<ProfilePart> parts = new ArrayList<>();
-        for (long left = ValueFrames.number(entries.get(at + 2)); left > 0; left--) {
-            parts.add(read(entries, next));
+        for (long left = ValueFrames.number(entries.remove()); left > 0; left--) {
+            parts.add(read(entries));
         }
-        return new ProfilePart(entries.get(at).text(), ValueFrames.number(entries.get(at + 1)), parts);
+        return new ProfilePart(type, documents, parts);
     }
 
     private ProfilePart plus(ProfilePart other) {

@@ -3,6 +3,7 @@ package io.granary.node.features.search;
 import static io.granary.modules.search.IndexCommands.UNKNOWN;
 import static io.granary.modules.search.IndexCommands.UNKNOWN_OR_ALIAS;
 import static io.granary.modules.search.IndexCommands.UNKNOWN_TO_DROP;
+import static io.granary.modules.search.IndexCommands.replySet;
 
 import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.InfoCommand;
@@ -32,7 +33,6 @@ import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -138,7 +138,7 @@ final class ClusterSearch implements ClusterIndexes {
         ClientSearch search = new ClientSearch(arguments, session::isConnected, shards, statistics, share);
         Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {
-            case "ft._list" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), definitions.names()));
+            case "ft._list" -> (reply, memory) -> replySet(reply, texts(search.ask(memory), definitions.names()));
             case "ft.create" -> withFreeName(search, Definitions.EXISTS, definitions.create(copy, rights));
             case "ft.cursor|read", "ft.cursor|del" -> cursors.answer(copy, arguments, rights);
             case "ft.dictadd" -> dictionaries.add(copy);
@@ -214,7 +214,7 @@ final class ClusterSearch implements ClusterIndexes {
                 };
             }
             case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, search.ask(memory));
-            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), Set.of()).stream().sorted().toList());
+            case "ft.tagvals" -> (reply, memory) -> replySet(reply, texts(search.ask(memory), Set.of()).stream().sorted().toList());
             case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, search.ask(memory).getFirst());
             case "ft.synupdate" -> definitions.addSynonyms(definition, request);
             case "ft.syndump" -> (reply, _) -> SynonymCommands.write(reply, definitions.synonyms(definition));
@@ -236,7 +236,7 @@ final class ClusterSearch implements ClusterIndexes {
             }
             case "ft.aliasadd", "ft.aliasupdate" -> withFreeName(search, Definitions.ALIAS_EXISTS,
                     definitions.alias(SearchText.of(request, 1), SearchText.of(request, 2), command.equals("ft.aliasupdate"), rights));
-            case "ft.aliaslist" -> (reply, _) -> writeSet(reply, definitions.aliases(SearchText.of(request, 1)));
+            case "ft.aliaslist" -> (reply, _) -> replySet(reply, definitions.aliases(SearchText.of(request, 1)));
             case "ft.aliasdel" -> definitions.deleteAlias(SearchText.of(request, 1));
             default -> throw new IllegalStateException(command);
         };
@@ -260,12 +260,6 @@ final class ClusterSearch implements ClusterIndexes {
             part.items().forEach(each -> texts.add(each.text()));
         }
         return texts;
-    }
-
-    /** @param texts each character stands for a byte */
-    static void writeSet(ReplyWriter reply, Collection<String> texts) {
-        reply.set(texts.size());
-        texts.forEach(text -> reply.bulk(text.getBytes(StandardCharsets.ISO_8859_1)));
     }
 
     /** Writes a text or a list of texts. */

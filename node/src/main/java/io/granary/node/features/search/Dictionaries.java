@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.SearchText;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
@@ -80,6 +81,6 @@ final class Dictionaries {
 
     LaterReplies.Work dump(Request request) {
         String name = SearchText.of(request, 1);
-        return (reply, _) -> ClusterSearch.writeSet(reply, words(name).stream().sorted().toList());
+        return (reply, _) -> IndexCommands.replySet(reply, words(name).stream().sorted().toList());
     }
 }

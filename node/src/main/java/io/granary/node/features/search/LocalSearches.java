@@ -150,10 +150,10 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         return temporary;
     }
 
-    private boolean inTurn(BooleanSupplier work) {
+    private <T> T inTurn(Supplier<T> work) {
         turn.lock();
         try {
-            return work.getAsBoolean();
+            return work.get();
         } finally {
             turn.unlock();
         }
@@ -194,7 +194,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     private void searchLater(Search search, long endNanos, Consumer<ByteBuf> done) {
         try {
             thread.execute(() -> {
-                if (!CATCH_UP_MS_MAX.containsKey(search.request.toText(0)) && stillReads()) {
+                if (!CATCH_UP_MS_MAX.containsKey(search.request.toText(0)) && inTurn(this::stillReads)) {
                     // requests that do not wait for a new index have their turn in between
                     if (clock.nanos() - endNanos < 0) {
                         searchLater(search, endNanos, done);
@@ -218,18 +218,12 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     }
 
     private ByteBuf replyInTurn(Search search) {
-        turn.lock();
-        try {
-            return reply(search, SearchCall.ANY_TIME);
-        } finally {
-            turn.unlock();
-        }
+        return inTurn(() -> reply(search, SearchCall.ANY_TIME));
     }
 
     /** Reads some of the keys that were there before a new index. Returns whether there are more. */
     private boolean stillReads() {
         long end = clock.nanos() + READING_NANOS;
-        turn.lock();
         try {
             indexes.takeNotes(clock.unixMs());
             while (indexes.areNew() && clock.nanos() - end < 0) {
@@ -239,8 +233,6 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
         } catch (MemoryExhaustedException | HeldLongException _) {
             // the search gets this error
             return false;
-        } finally {
-            turn.unlock();
         }
     }
 
