@@ -136,8 +136,8 @@ final class ClusterKeys {
     /** The part of a document that a node needs to prove that it knows the present passwords. */
     SharedDocument passwords(SharedDocument document) {
         List<String> names = List.of(Users.DEFAULT, Login.of(configuration).name());
-        return document.only(entry -> (entry.kind().equals(SharedKind.USER.word()) && names.contains(entry.name()))
-                || (entry.kind().equals(SharedKind.ROLE.word()) && users.holders(entry.name()).stream().anyMatch(names::contains))
-                || (entry.kind().equals(SharedKind.SETTING.word()) && LOGIN_SETTINGS.contains(entry.name())));
+        return document.only(entry -> (entry.is(SharedKind.USER) && names.contains(entry.name()))
+                || (entry.is(SharedKind.ROLE) && users.holders(entry.name()).stream().anyMatch(names::contains))
+                || (entry.is(SharedKind.SETTING) && LOGIN_SETTINGS.contains(entry.name())));
     }
 }

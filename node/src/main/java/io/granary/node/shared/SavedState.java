@@ -40,8 +40,7 @@ public final class SavedState {
      */
     public static SavedState parse(byte[] text) throws IOException {
         try {
-            return new SavedState(SharedDocument.of(
-                    DocumentText.parse(text).entries().stream().filter(SavedState::isSaved).toList()));
+            return of(DocumentText.parse(text));
         } catch (MalformedDocumentException problem) {
             throw new IOException(problem.getMessage(), problem);
         }
@@ -54,20 +53,23 @@ public final class SavedState {
      */
     public static SavedState ofNode(Path nodesFile) throws IOException {
         try {
-            return new SavedState(SharedDocument.of(
-                    new SharedFile(new FileDisk(), nodesFile).read().document().entries().stream().filter(SavedState::isSaved).toList()));
+            return of(new SharedFile(new FileDisk(), nodesFile).read().document());
         } catch (StartFailure problem) {
             throw new IOException(problem.getMessage(), problem);
         }
     }
 
+    private static SavedState of(SharedDocument all) {
+        return new SavedState(all.ofNoCluster().only(SavedState::isSaved));
+    }
+
     private static boolean isSaved(SharedEntry entry) {
         // an old password would cut the standby off, and another cluster must not let the pair in
-        if (entry.kind().equals(SharedKind.USER.word()) && entry.name().equals(SharedUsers.PAIR)) {
+        if (entry.is(SharedKind.USER) && entry.name().equals(SharedUsers.PAIR)) {
             return false;
         }
-        return SAVED.stream().anyMatch(kind -> kind.word().equals(entry.kind()))
-                || (entry.kind().equals(SharedKind.SETTING.word()) && !ClusterKeys.LOGIN_SETTINGS.contains(entry.name())
+        return SAVED.stream().anyMatch(entry::is)
+                || (entry.is(SharedKind.SETTING) && !ClusterKeys.LOGIN_SETTINGS.contains(entry.name())
                 && !NOT_SAVED.contains(entry.name()));
     }
 

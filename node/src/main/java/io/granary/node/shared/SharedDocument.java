@@ -71,7 +71,7 @@ final class SharedDocument {
 
     /** The entries of a kind, also the deleted ones, in the order of their names. */
     List<SharedEntry> entries(SharedKind kind) {
-        return entries.values().stream().filter(entry -> entry.kind().equals(kind.word())).toList();
+        return entries.values().stream().filter(entry -> entry.is(kind)).toList();
     }
 
     /** What the entries of a kind contain, by their names. */
@@ -106,7 +106,7 @@ final class SharedDocument {
     /** This document without the pair or the followed server, and without their logins. */
     SharedDocument withoutUpstream() {
         String login = SharedEntry.key(SharedKind.USER.word(), SharedUsers.PAIR);
-        return only(entry -> !entry.kind().equals(SharedKind.FOLLOWING.word()) && !entry.key().equals(login));
+        return only(entry -> !entry.is(SharedKind.FOLLOWING) && !entry.key().equals(login));
     }
 
     /** Some of the entries, in a document that is of a cluster if this one is. */

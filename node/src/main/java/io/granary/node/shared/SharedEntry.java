@@ -17,6 +17,10 @@ record SharedEntry(String kind, String name, Stamp stamp, List<String> content) 
         content = List.copyOf(content);
     }
 
+    boolean is(SharedKind other) {
+        return kind.equals(other.word());
+    }
+
     boolean isDeleted() {
         return content.isEmpty();
     }

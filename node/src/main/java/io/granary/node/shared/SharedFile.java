@@ -38,41 +38,30 @@ final class SharedFile {
 
     /** The content of the file. A node without the file has an empty document. */
     Content read() throws StartFailure {
-        if (!disk.exists(file)) {
-            return new Content(SharedDocument.EMPTY, true);
-        }
-        try {
-            byte[] bytes = disk.read(file);
-            int first = ALONE.length();
-            boolean alone = bytes.length >= first
-                    && new String(bytes, 0, first, StandardCharsets.ISO_8859_1).equals(ALONE);
-            return new Content(DocumentText.parse(alone ? Arrays.copyOfRange(bytes, first, bytes.length) : bytes), alone);
-        } catch (IOException failure) {
-            throw unreadable(file, failure);
-        } catch (MalformedDocumentException problem) {
-            throw unusable(file, problem);
-        }
-    }
-
-    private static StartFailure unreadable(Path path, IOException failure) {
-        return new StartFailure("The shared users, functions and settings in " + path + " cannot be read: " + DiskReason.of(failure));
-    }
-
-    private static StartFailure unusable(Path path, MalformedDocumentException problem) {
-        return new StartFailure("The shared users, functions and settings in " + path + " cannot be used: "
-                + problem.getMessage() + ". If you remove the file, this node gets them from the other nodes.");
+        return read(file);
     }
 
     /**
      * The changes that clients have made while the nodes formed a cluster. They are in a file of their own, which lasts until it is formed.
      */
     SharedDocument changes() throws StartFailure {
+        return read(changes).document();
+    }
+
+    private Content read(Path path) throws StartFailure {
+        if (!disk.exists(path)) {
+            return new Content(SharedDocument.EMPTY, true);
+        }
         try {
-            return disk.exists(changes) ? DocumentText.parse(disk.read(changes)) : SharedDocument.EMPTY;
+            byte[] bytes = disk.read(path);
+            int first = ALONE.length();
+            boolean alone = bytes.length >= first && new String(bytes, 0, first, StandardCharsets.ISO_8859_1).equals(ALONE);
+            return new Content(DocumentText.parse(alone ? Arrays.copyOfRange(bytes, first, bytes.length) : bytes), alone);
         } catch (IOException failure) {
-            throw unreadable(changes, failure);
+            throw new StartFailure("The shared users, functions and settings in " + path + " cannot be read: " + DiskReason.of(failure));
         } catch (MalformedDocumentException problem) {
-            throw unusable(changes, problem);
+            throw new StartFailure("The shared users, functions and settings in " + path + " cannot be used: " + problem.getMessage()
+                    + ". If you remove the file, this node gets them from the other nodes.");
         }
     }
 

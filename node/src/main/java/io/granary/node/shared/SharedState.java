@@ -33,7 +33,9 @@ final class SharedState {
     private final RandomGenerator random;
     private final NodeLog log;
     private volatile Content current;
-    private volatile Phase phase;
+    /** Guarded by this object. */
+    private Phase phase;
+    private volatile boolean isNew;
     /** What the file contains. Changed under the monitor of {@link #file}. */
     private volatile Content stored;
     /** What {@link SharedFile#changes} contains. Guarded by {@link #file}. */
@@ -44,11 +46,6 @@ final class SharedState {
         /** What the node had when it met others, until they agree. */
         default SharedDocument brought() {
             return SharedDocument.EMPTY;
-        }
-
-        /** Whether the node has joined a cluster without slots, and may still lack its document. */
-        default boolean isNew() {
-            return false;
         }
     }
 
@@ -61,14 +58,14 @@ final class SharedState {
      * @param since changes that clients have made since the nodes met. They count, whatever the other nodes have
      * @param common what all nodes had when they agreed last; null if this node has brought other entries
      */
-    private record Meeting(boolean isNew, SharedDocument brought, SharedDocument since, @Nullable SharedDocument common) implements Phase {}
+    private record Meeting(SharedDocument brought, SharedDocument since, @Nullable SharedDocument common) implements Phase {}
 
     /**
      * The node has the document of a cluster.
      *
      * @param leftBehind what the node had before it got this document
      */
-    private record Member(boolean isNew, SharedDocument brought, SharedDocument leftBehind) implements Phase {}
+    private record Member(SharedDocument brought, SharedDocument leftBehind) implements Phase {}
 
     /**
      * Creates the state of a node that starts.
@@ -83,13 +80,13 @@ final class SharedState {
         this.random = random;
         this.log = log;
         storedChanges = changes;
-        Phase begun = phase(stored, false, SharedDocument.EMPTY, null);
-        phase = begun instanceof Meeting met ? new Meeting(met.isNew, met.brought, changes, met.common) : begun;
+        Phase begun = phase(stored, SharedDocument.EMPTY, null);
+        phase = begun instanceof Meeting met ? new Meeting(met.brought, changes, met.common) : begun;
     }
 
-    private static Phase phase(Content content, boolean isNew, SharedDocument brought, @Nullable SharedDocument common) {
+    private static Phase phase(Content content, SharedDocument brought, @Nullable SharedDocument common) {
         return content.alone() ? new Alone() : content.document().isOfCluster()
-                ? new Member(isNew, brought, SharedDocument.EMPTY) : new Meeting(isNew, brought, SharedDocument.EMPTY, common);
+                ? new Member(brought, SharedDocument.EMPTY) : new Meeting(brought, SharedDocument.EMPTY, common);
     }
 
     SharedDocument document() {
@@ -103,16 +100,12 @@ final class SharedState {
 
     /** Whether the node has joined a cluster without slots, and is not {@link #settled} there yet. */
     boolean isNew() {
-        return phase.isNew();
+        return isNew;
     }
 
     /** Notes that the node has the document of its cluster, or has waited long enough for it. */
     synchronized void settled() {
-        phase = switch (phase) {
-            case Alone alone -> alone;
-            case Meeting met -> new Meeting(false, met.brought, met.since, met.common);
-            case Member member -> new Member(false, member.brought, member.leftBehind);
-        };
+        isNew = false;
     }
 
     /** Notes changes of one kind that clients of this node have made, all at the same moment. */
@@ -123,7 +116,7 @@ final class SharedState {
                 kind.word(), change.name(), new Stamp(timeMs, random.nextLong()), change.content())).toList();
         current = new Content(before.with(entries), current.alone());
         if (phase instanceof Meeting met) {
-            phase = new Meeting(met.isNew, met.brought, met.since.with(entries), met.common);
+            phase = new Meeting(met.brought, met.since.with(entries), met.common);
         }
     }
 
@@ -194,9 +187,9 @@ final class SharedState {
         phase = switch (phase) {
             case Alone alone -> alone;
             case Meeting met when !merged.isOfCluster() ->
-                    new Meeting(met.isNew, merged.only(met.brought.entries()::contains), met.since, met.common);
-            case Meeting met -> new Member(met.isNew, SharedDocument.EMPTY, before);
-            case Member member -> new Member(member.isNew, SharedDocument.EMPTY, member.leftBehind);
+                    new Meeting(merged.only(met.brought.entries()::contains), met.since, met.common);
+            case Meeting _ -> new Member(SharedDocument.EMPTY, before);
+            case Member member -> new Member(SharedDocument.EMPTY, member.leftBehind);
         };
         return !merged.version().equals(before.version());
     }
@@ -224,7 +217,8 @@ final class SharedState {
         if (now == current.alone()) {
             SharedDocument document = now && hasSlots ? current.document() : current.document().ofNoCluster();
             current = new Content(document, !now);
-            phase = phase(current, !hasSlots, document, document.isEmpty() ? document : null);
+            isNew = now && !hasSlots;
+            phase = phase(current, document, document.isEmpty() ? document : null);
         }
     }
 
@@ -244,7 +238,7 @@ final class SharedState {
     synchronized void agreed(SharedDocument document, boolean formed) {
         if (document.version().equals(current.document().version())) {
             current = new Content(formed ? document.ofCluster() : document, current.alone());
-            phase = phase(current, phase.isNew(), SharedDocument.EMPTY, document);
+            phase = phase(current, SharedDocument.EMPTY, document);
         }
     }
 
@@ -267,7 +261,7 @@ final class SharedState {
         if (!(phase instanceof Member member)) {
             return SharedDocument.EMPTY;
         }
-        phase = new Member(member.isNew, member.brought, SharedDocument.EMPTY);
+        phase = new Member(member.brought, SharedDocument.EMPTY);
         return member.leftBehind;
     }
 

@@ -185,7 +185,7 @@ public final class SharedUsers {
     private void replace(SharedEntry entry) {
         String rules = String.join(" ", entry.content());
         try {
-            if (entry.kind().equals(SharedKind.ROLE.word())) {
+            if (entry.is(SharedKind.ROLE)) {
                 users.replaceRole(entry.name(), List.of(rules.split(" ")));
             } else {
                 users.replace(entry.name(), rules);
