@@ -1,5 +1,7 @@
 package io.granary.node.formation;
 
+import static io.granary.node.formation.SeedReport.answers;
+
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -120,8 +122,7 @@ final class FormationPlan {
     /** Whether one of the seeds that are to be primaries does not answer, and may be this node with a share of slots to claim. */
     private boolean mayBeSilentPrimary(List<SeedReport> reports) {
         BitSet owned = new BitSet(Slot.COUNT);
-        reports.stream().filter(Told.class::isInstance)
-                .forEach(report -> ((Told) report).members().forEach(member -> member.slots().forEach(owned::set)));
+        answers(reports).forEach(told -> told.members().forEach(member -> member.slots().forEach(owned::set)));
         return owned.cardinality() < Slot.COUNT
                 && reports.subList(0, settings.primaries()).stream().anyMatch(Silent.class::isInstance);
     }
@@ -238,7 +239,7 @@ final class FormationPlan {
             return null;
         }
         return view.nodes().stream()
-                .filter(node -> node.id().hex().equals(told.self().id()) && canBeFollowed(node, view))
+                .filter(node -> told.is(node) && canBeFollowed(node, view))
                 .findFirst().orElse(null);
     }
 
@@ -281,8 +282,8 @@ final class FormationPlan {
     private static int replicas(NodeView primary, ClusterView view, List<SeedReport> reports) {
         long known = view.replicasOf(primary.id()).stream()
                 .filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.PFAIL)).count();
-        long told = reports.stream().filter(Told.class::isInstance).map(Told.class::cast)
-                .mapToLong(report -> report.members().stream()
+        long told = answers(reports).stream()
+                .mapToLong(seed -> seed.members().stream()
                         .filter(member -> member.primary().equals(primary.id().hex()) && !member.failing()).count())
                 .max().orElse(0);
         return (int) Math.max(known, told);
@@ -291,7 +292,7 @@ final class FormationPlan {
     /** This node's index in the list of seeds; -1 until a seed that answers was this node. */
     private int place(NodeView me, List<SeedReport> reports) {
         for (int i = 0; i < reports.size() && ownPlace < 0; i++) {
-            if (reports.get(i) instanceof Told told && told.self().id().equals(me.id().hex())) {
+            if (reports.get(i) instanceof Told told && told.is(me)) {
                 ownPlace = i;
             }
         }
@@ -304,10 +305,8 @@ final class FormationPlan {
      */
     private @Nullable Told cluster(NodeView me, List<SeedReport> reports) {
         for (int i = 0; i < reports.size(); i++) {
-            boolean joinable = reports.get(i) instanceof Told told && !told.isBlank()
-                    && !told.self().id().equals(me.id().hex()) && (i == 0 || !hasOnlyItsShare(told, i));
-            if (joinable) {
-                return (Told) reports.get(i);
+            if (reports.get(i) instanceof Told told && !told.isBlank() && !told.is(me) && (i == 0 || !hasOnlyItsShare(told, i))) {
+                return told;
             }
         }
         return null;
@@ -349,11 +348,10 @@ final class FormationPlan {
     static List<Step.Place> strays(ClusterView view, List<SeedReport> reports) {
         List<Step.Place> strays = new ArrayList<>();
         String me = view.myself().id().hex();
-        for (SeedReport report : reports) {
-            if (report instanceof Told told && told.knows(me)) {
-                view.nodes().stream()
-                        .filter(node -> node.id().hex().equals(told.self().id()) && isLost(node) && node != view.myself())
-                        .findFirst().filter(node -> !placeOf(node).equals(place(told))).ifPresent(_ -> strays.add(place(told)));
+        for (Told told : answers(reports)) {
+            boolean moved = view.nodes().stream().anyMatch(node -> told.is(node) && isLost(node) && !placeOf(node).equals(place(told)));
+            if (moved && told.knows(me)) {
+                strays.add(place(told));
             }
         }
         return strays;
@@ -383,10 +381,9 @@ final class FormationPlan {
      */
     static Step.@Nullable Place ownAddress(ClusterView view, List<SeedReport> reports) {
         NodeView me = view.myself();
-        return reports.stream()
-                .filter(report -> report instanceof Told told && told.self().id().equals(me.id().hex())
-                        && !Objects.equals(told.ip(), me.ip()) && !me.ip().isEmpty() && !isLoopback(told.ip()))
-                .map(report -> place((Told) report)).findFirst().orElse(null);
+        return answers(reports).stream()
+                .filter(told -> told.is(me) && !told.ip().equals(me.ip()) && !me.ip().isEmpty() && !isLoopback(told.ip()))
+                .map(FormationPlan::place).findFirst().orElse(null);
     }
 
     private static boolean isLoopback(String ip) {

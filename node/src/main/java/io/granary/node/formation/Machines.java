@@ -2,7 +2,6 @@ package io.granary.node.formation;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
-import io.granary.node.formation.SeedReport.Told;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,11 +14,7 @@ final class Machines {
     private final Map<String, String> byNodeId = new HashMap<>();
 
     Machines(String own, ClusterView view, List<SeedReport> reports) {
-        for (SeedReport report : reports) {
-            if (report instanceof Told told) {
-                byNodeId.put(told.self().id(), told.machine());
-            }
-        }
+        SeedReport.answers(reports).forEach(told -> byNodeId.put(told.self().id(), told.machine()));
         byNodeId.put(view.myself().id().hex(), own);
     }
 

@@ -29,8 +29,8 @@ final class Rejoin {
             return List.of();
         }
         String me = view.myself().id().hex();
-        List<Told> answers = reports.stream().filter(Told.class::isInstance).map(Told.class::cast).toList();
-        List<Told> others = answers.stream().filter(seed -> !seed.self().id().equals(me)).toList();
+        List<Told> answers = SeedReport.answers(reports);
+        List<Told> others = answers.stream().filter(seed -> !seed.is(view.myself())).toList();
         List<Told> strangers = others.stream().filter(seed -> !seed.knows(me) && isOfThisCluster(seed, view)).toList();
         forgotten |= !strangers.isEmpty();
         boolean allAnswer = answers.size() == reports.size();

@@ -1,9 +1,15 @@
 package io.granary.node.formation;
 
+import io.granary.gossip.NodeView;
 import java.util.List;
 
 /** The result of asking a seed for its identity and the nodes that it knows. */
 sealed interface SeedReport {
+
+    /** The reports of the seeds that have answered, in their order. */
+    static List<Told> answers(List<SeedReport> reports) {
+        return reports.stream().filter(Told.class::isInstance).map(Told.class::cast).toList();
+    }
 
     /** The seed has not given an answer, for a reason that is meant for the operator. */
     record Silent(String reason) implements SeedReport {}
@@ -25,6 +31,11 @@ sealed interface SeedReport {
 
         Member self() {
             return members.stream().filter(Member::self).findFirst().orElseThrow();
+        }
+
+        /** Whether the seed is the given node. */
+        boolean is(NodeView node) {
+            return self().id().equals(node.id().hex());
         }
 
         /** Whether the seed is blank: it knows no other node and owns no slots. */
