@@ -80,10 +80,7 @@ public final class CuckooTransferCommands {
 
     /** As in Redis, a filter without items has no chunks. */
     private static void scandump(SlotCall call) {
-        long iterator = Arguments.integer(call.request(), 2, BAD_POSITION);
-        if (iterator < 0) {
-            throw BAD_POSITION;
-        }
+        long iterator = Arguments.between(0, Long.MAX_VALUE, call.request(), 2, BAD_POSITION);
         CuckooFilter filter = new CuckooFilter(call, call.lookupRead(1));
         call.reply().array(2);
         if (filter.header().items() == 0 || !ChunkedKind.replyChunk(call, filter.bytes(), filter.header(), iterator)) {

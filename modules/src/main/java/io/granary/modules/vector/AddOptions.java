@@ -103,11 +103,6 @@ final class AddOptions {
 
     /** An argument as a number between two others. Any other argument throws an error with the given text. */
     static int number(SlotCall call, int argument, int least, int greatest, String refusal) {
-        CommandException invalid = new CommandException(refusal);
-        long number = Arguments.integer(call.request(), argument, invalid);
-        if (number < least || number > greatest) {
-            throw invalid;
-        }
-        return (int) number;
+        return (int) Arguments.between(least, greatest, call.request(), argument, new CommandException(refusal));
     }
 }

@@ -29,11 +29,9 @@ record InputVector(float[] components, int next) {
             return new InputVector(requireFinite(call, floats(request, first + 1)), first + 2);
         }
         if (call.is(first, "VALUES")) {
-            long dimension = Arguments.integer(request, first + 1, INVALID);
-            if (dimension < 1 || dimension > GraphHeader.DIMENSION_MAX || dimension > call.argc() - first - 2L) {
-                throw INVALID;
-            }
-            return new InputVector(requireFinite(call, decimals(request, first + 2, (int) dimension)), first + 2 + (int) dimension);
+            int most = Math.min(GraphHeader.DIMENSION_MAX, call.argc() - first - 2);
+            int dimension = (int) Arguments.between(1, most, request, first + 1, INVALID);
+            return new InputVector(requireFinite(call, decimals(request, first + 2, dimension)), first + 2 + dimension);
         }
         throw INVALID;
     }

@@ -63,12 +63,8 @@ public final class VectorCommands {
         int reduced = 0;
         int first = 2;
         if (call.argc() > 4 && call.is(2, "REDUCE")) {
-            long dimension = Arguments.integer(call.request(), 3, InputVector.INVALID);
+            reduced = (int) Arguments.between(1, GraphHeader.DIMENSION_MAX, call.request(), 3, InputVector.INVALID);
             first = 4;
-            if (dimension < 1 || dimension > GraphHeader.DIMENSION_MAX) {
-                throw InputVector.INVALID;
-            }
-            reduced = (int) dimension;
         }
         InputVector vector = InputVector.of(call, first);
         if (reduced > vector.components().length) {

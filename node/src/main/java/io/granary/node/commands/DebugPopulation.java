@@ -1,9 +1,7 @@
 package io.granary.node.commands;
 
 import io.granary.node.dispatch.NodeCall;
-import io.granary.slots.Slot;
 import io.granary.slots.command.Arguments;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -27,17 +25,9 @@ final class DebugPopulation {
     DebugPopulation(NodeCall call) {
         this.call = call;
         keyspace = call.keyspace();
-        count = positive(2);
+        count = Arguments.count(call.request(), 2);
         prefix = call.argc() == 3 ? new byte[] {'k', 'e', 'y'} : call.request().toBytes(3);
-        valueBytes = call.argc() == 5 ? positive(4) : 0;
-    }
-
-    private long positive(int argument) {
-        long value = Arguments.integer(call.request(), argument, Errors.NOT_POSITIVE);
-        if (value < 0) {
-            throw Errors.NOT_POSITIVE;
-        }
-        return value;
+        valueBytes = call.argc() == 5 ? Arguments.count(call.request(), 4) : 0;
     }
 
     void run() {

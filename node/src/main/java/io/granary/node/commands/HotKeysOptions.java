@@ -111,10 +111,6 @@ final class HotKeysOptions {
     }
 
     private long number(int argument, long least, long most, String refusal) {
-        long number = Arguments.integer(call.request(), argument, Errors.err(refusal));
-        if (number < least || number > most) {
-            throw Errors.err(refusal);
-        }
-        return number;
+        return Arguments.between(least, most, call.request(), argument, Errors.err(refusal));
     }
 }

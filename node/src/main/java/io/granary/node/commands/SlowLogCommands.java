@@ -7,8 +7,8 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.metrics.SlowLog;
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
@@ -88,15 +88,6 @@ public final class SlowLogCommands {
 
     /** The number of entries that the client wants: argument 2. */
     static long count(NodeCall call) {
-        long count;
-        try {
-            count = call.integerArg(2);
-        } catch (CommandException _) {
-            count = -2;
-        }
-        if (count < -1) {
-            throw Errors.err("count should be greater than or equal to -1");
-        }
-        return count;
+        return Arguments.atLeast(-1, call.request(), 2, "count should be greater than or equal to -1");
     }
 }
