@@ -42,7 +42,7 @@ final class Forming {
             silentSinceNanos = clock.nanos();
         }
         silent = stillSilent;
-        if (standing == Standing.SAME || (standing == Standing.UNKNOWN && state.isAlone())
+        if (standing == Standing.SAME || (standing == Standing.UNKNOWN && state.isAlone() && now.nodes().size() == 1)
                 || (silent && clock.nanos() - silentSinceNanos >= SILENCE_NANOS)) {
             state.agreed(document, isComplete(now));
         }

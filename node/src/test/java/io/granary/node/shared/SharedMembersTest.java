@@ -149,6 +149,8 @@ class SharedMembersTest {
             on(other, client -> client.aclSetUser("carol", "on", ">other"));
             meet(one, other);
             meet(one, cluster.node(2));
+            // CLUSTER MEET replies before the handshake, and a lone node with all slots is a cluster of its own
+            await().atMost(PATIENCE).until(() -> other.view().node(one.id()) != null);
             on(other, client -> client.clusterAddSlotsRange(0, 16_383));
             for (EmbeddedNode node : cluster.nodes()) {
                 awaitUsers(node, null, "alice", "bob", "carol", "default");

@@ -134,6 +134,14 @@ class SharedStateTest {
         assertThat(node.document().isOfCluster()).as("the other node shares nothing").isTrue();
     }
 
+    /** The bus thread may complete a handshake after the state has last looked at the view. */
+    @Test
+    void aNodeThatHasJustMetAnotherDoesNotDecideForTheCluster() {
+        SharedState node = state(SharedDocument.of(List.of(user("alice", 1, "on"))), true);
+        new Forming(node, () -> view(true), clock).look(node.document(), Standing.UNKNOWN);
+        assertThat(node.document().isOfCluster()).isFalse();
+    }
+
     /** Two primaries with all slots. */
     private static ClusterView view(boolean linked) {
         NodeView myself = node('1', true);
