@@ -1,5 +1,6 @@
 package io.granary.tools.importing;
 
+import com.google.common.collect.ImmutableMap;
 import io.granary.resp.Frame;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,7 @@ final class IndexDefinition {
             Set.of("CASESENSITIVE", "SORTABLE", "UNF", "NOSTEM", "NOINDEX", "WITHSUFFIXTRIE", "INDEXEMPTY", "INDEXMISSING");
 
     /** The facts about a vector, and the options of FT.CREATE with these values. */
-    private static final Map<String, String> OF_VECTORS = Map.of(
+    private static final Map<String, String> OF_VECTORS = ImmutableMap.of(
             "data_type", "TYPE", "dim", "DIM", "distance_metric", "DISTANCE_METRIC", "M", "M", "ef_construction", "EF_CONSTRUCTION");
 
     private final List<String> arguments = new ArrayList<>();
