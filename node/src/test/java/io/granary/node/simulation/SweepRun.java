@@ -58,8 +58,8 @@ final class SweepRun extends SimulatedRun {
         while (played < cases.size() && (played < sampleSize || (SAMPLE.equals(ALL) && hasTime(begunNanos)))) {
             playAndReport(recording.ofCase(cases.get(played++)), problems);
         }
-        // .ci/run adds these numbers up
-        System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, played, all.size(), SAMPLE);
+        // .ci/run adds these numbers up. printf would write the line in pieces, between which other forks may print.
+        System.out.println(recording + ": " + played + " of " + all.size() + " cases, -Dgranary.sample=" + SAMPLE);
     }
 
     private static Outcome playAndReport(Play play, List<String> problems) {
