@@ -289,7 +289,19 @@ public final class UnresolvedElections {
 
     /** Whether this node may vote for a candidate. {@code epoch} is the epoch in which this node resigns in its favor, or 0. */
     boolean mayVoteFor(Node candidate, long epoch) {
-        return consents(state.myself, candidate, epoch) ? contestsFitHeartbeat() : mayVoteOrPledge();
+        boolean isNotReplaced = consents(state.myself, candidate, epoch) || isOnlyPossibleSuccessor(candidate, epoch);
+        return isNotReplaced ? contestsFitHeartbeat() : mayVoteOrPledge();
+    }
+
+    /**
+     * Whether all other nodes of this primary's shard are followers. The candidate has not replaced it either, because it still campaigns.
+     * A candidate with an unclaimed term never replies as a follower, so a primary that is behind would otherwise wait for it forever.
+     */
+    private boolean isOnlyPossibleSuccessor(Node candidate, long epoch) {
+        Node me = state.myself;
+        return epoch > 0 && candidate.primary == me && state.nodes().stream()
+                .filter(node -> node != me && node != candidate && node.shard().equals(me.shard()))
+                .allMatch(node -> of(node).followerAtMs > of(me).recordedMs);
     }
 
     private boolean contestsFitHeartbeat() {

@@ -152,11 +152,8 @@ final class InSyncSetTest extends OnQuorumCluster {
         awaitWrite();
     }
 
-    /** Otherwise its log would outrank all writes that the old primary acknowledges from then on. */
-    @Test
-    @Tag("system")
-    void aWinnerThatForgetsItsElectionEndsTheTermOfItsPrimary() {
-        startThreeMembers();
+    /** The replica wins an election, begins its term, and restarts from a nodes file that shows it as a replica. */
+    private void winAndForget() {
         replica.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED), _ -> { });
         await(() -> primary.replication().isPaused());
         replica.disk().full(true);
@@ -165,10 +162,47 @@ final class InSyncSetTest extends OnQuorumCluster {
         replica.disk().full(false);
         replica.replication().stuck(true);
         replica.start();
+    }
+
+    /** Otherwise its log would outrank all writes that the old primary acknowledges from then on. */
+    @Test
+    @Tag("system")
+    void aWinnerThatForgetsItsElectionEndsTheTermOfItsPrimary() {
+        startThreeMembers();
+        winAndForget();
         await(() -> !primary.replication().isPaused());
 
         awaitWrite();
         assertThat(primary.replication().term()).isGreaterThan(replica.replication().term());
+    }
+
+    /** The primary is the only voter. It waits for the later term, and is contested since its first vote. */
+    @Test
+    @Tag("system")
+    void aRestartedPrimaryVotesAgainForAWinnerThatHasForgottenItsElection() {
+        start(1, 2);
+        awaitStored(3);
+        winAndForget();
+        restart(primary);
+        replica.replication().stuck(false);
+
+        await(() -> leads(replica));
+        awaitWrite();
+    }
+
+    @Test
+    @Tag("system")
+    void aRestartedPrimaryVotesForNoOtherReplicaWhileTheWinnerIsDown() {
+        start(1, 2);
+        awaitStored(3);
+        third = node(3);
+        winAndForget();
+        replica.kill(true);
+        restart(primary);
+
+        third.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE), _ -> { });
+        long votedEpoch = primary.disk().file().lastVoteEpoch();
+        assertNever(() -> leads(third) || primary.disk().file().lastVoteEpoch() > votedEpoch);
     }
 
     @Test
