@@ -60,6 +60,8 @@ public final class MemoryCheck {
     private static final int TRAINING_END_SECONDS = 300;
     /** Such a target keeps up to this part of its limit free for the values that clients are editing. */
     private static final int OPEN_DIVISOR = 128;
+    /** It also needs room for its next dictionary, which counts as data before it has saved any. */
+    private static final long DICTIONARY_BYTES = 256 << 10;
 
     private final Survey cluster;
     private final Access access;
@@ -283,9 +285,13 @@ public final class MemoryCheck {
     private List<String> lacks(Demand batch, List<MemoryLimit> now) {
         return now.stream().filter(limit -> {
             long bytes = batch.bytesFor(limit);
-            long freeBytes = limit.bytesUntilLimit() - (compresses(limit.node()) ? limit.limitBytes() / OPEN_DIVISOR : 0);
+            long freeBytes = limit.bytesUntilLimit() - (compresses(limit.node()) ? reserveForCompression(limit) : 0);
             return bytes > 0 && bytes + Math.clamp(BUFFER_FACTOR * bytes, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX) > freeBytes;
         }).map(limit -> limit.lack(batch.bytesFor(limit), cluster)).toList();
+    }
+
+    private static long reserveForCompression(MemoryLimit limit) {
+        return (limit.limitBytes() / OPEN_DIVISOR) + (limit.isOfNode() ? DICTIONARY_BYTES : 0);
     }
 
     /** The sizes without those of the keys that the target has with the same names. */

@@ -104,11 +104,35 @@ class CompressedFilesTest {
         }
     }
 
+    /** A dictionary counts as data before it has saved any. A node of this size trains one only on request. */
+    @Test
+    @Tag("system")
+    void anImportLeavesRoomForTheNextDictionary() throws IOException {
+        int values = 5000;
+        long maxmemory = 2 << 20;
+        try (RedisServer redis = RedisServer.start();
+                EmbeddedCluster cluster = EmbeddedCluster.start(1, "--compression", "yes", "--maxmemory", Long.toString(maxmemory),
+                        "--maxmemory-policy", "allkeys-lru");
+                Connection client = Connection.to(cluster.node(0).port())) {
+            write(redis.connection(), values, CompressedFilesTest::session);
+            assertThat(Run.expecting(1, "import", cluster.node(0).address(), "--from", redis.address()).err())
+                    .contains("the same command continues");
+            long freeBytes = maxmemory - memory(client, "used_memory") + memory(client, "mem_not_counted_for_evict")
+                    + memory(client, "mem_replication_backlog");
+
+            client.ask("COMPRESSION", "TRAIN");
+            await().until(() -> client.ask("COMPRESSION", "STATUS").items().get(1).text().equals("0"));
+
+            assertThat(Long.parseLong(client.ask("DBSIZE").text()) + Long.parseLong(redis.ask("DBSIZE").text())).isEqualTo(values);
+            assertThat(memory(client, "compression_dictionary_bytes")).isLessThan(freeBytes);
+        }
+    }
+
     @Test
     @Tag("system")
     void anImportSendsAQueueThatFitsOnlyCompressedInParts() throws IOException {
         try (RedisServer redis = RedisServer.start();
-                EmbeddedCluster cluster = EmbeddedCluster.start(1, "--compression", "yes", "--maxmemory", "2mb",
+                EmbeddedCluster cluster = EmbeddedCluster.start(1, "--compression", "yes", "--maxmemory", "2304kb",
                         "--enable-debug-command", "yes");
                 Connection client = Connection.to(cluster.node(0).port())) {
             write(redis.connection(), 2400, i -> "RPUSH queue " + SESSIONS.value(i));
