@@ -207,7 +207,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
-    /** Sets the listener that learns of CLUSTER RESET. It must not wait. */
+    /** Sets the listener that learns of CLUSTER RESET. It may wait only for the disk. */
     public void onReset(Runnable told) {
         onReset = told;
     }

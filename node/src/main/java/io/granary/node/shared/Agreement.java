@@ -166,10 +166,12 @@ public final class Agreement implements AutoCloseable {
         wake();
     }
 
+    /** Saves before the reset is acknowledged, because a restart may load old keys, and claim their slots. */
     private void leftCluster() {
         if (sharing.isOn()) {
             nodes.lookAround();
             sharing.state().forgetUpstream();
+            store();
             wake();
         }
     }

@@ -6,6 +6,7 @@ import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.shared.SharedUsers;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
 /** Nothing of a pair goes on at a site that has ended it, or at a node that has left its site. */
@@ -53,6 +54,21 @@ class EndedPairTest extends TwoSites {
         assertOnItsOwn(spare);
         soon(() -> assertThat(eu.ask("PROBLEMS")).contains("other-site-unpaired"));
         assertThat(eu.ask("SET", "a", "1")).startsWith("CLUSTERDOWN This site has restarted");
+    }
+
+    /** After a restart, the node may claim the slots of old keys in its files, and then no longer looks as if it had been reset. */
+    @Simulated
+    void aResetIsAcknowledgedOnlyWhenThePairIsErasedFromTheDisk() {
+        pair(new Shape(1, 1), new Shape(1, 0));
+        SimulatedServer spare = eu.servers().getLast();
+        Path file = spare.folder().resolve("nodes.conf.shared");
+        soon(() -> assertThat(file).content().contains(SharedUsers.PAIR));
+        spare.disk().syncMs(20);
+
+        assertThat(eu.ask(spare, "CLUSTER", "RESET", "HARD")).isEqualTo("OK");
+        spare.kill(true);
+
+        assertThat(file).content().doesNotContain(SharedUsers.PAIR);
     }
 
     private void assertOnItsOwn(SimulatedServer spare) {
