@@ -161,8 +161,8 @@ public final class Election {
             state.notice("Restarting the election: my master has new slots or a new config epoch");
             begin(primary);
         }
-        // A primary that has voted for this replica can vote again only after the replica has briefly stopped campaigning. A forced
-        // failover does not need that vote.
+        // This replica counts another vote of its primary only after it has briefly stopped campaigning, which resolves the contest. A
+        // forced failover does not need that vote.
         boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.mode() == FailoverMode.FORCED;
         if (candidacy == null && mayBegin && (isManual() || (!hasSuccessor(primary) && hasAllWrites(primary) && isFresh(primary)))) {
             begin(primary);

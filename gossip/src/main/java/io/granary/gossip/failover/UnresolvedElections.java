@@ -294,8 +294,10 @@ public final class UnresolvedElections {
     }
 
     /**
-     * Whether all other nodes of this primary's shard are followers. The candidate has not replaced it either, because it still campaigns.
-     * A candidate with an unclaimed term never replies as a follower, so a primary that is behind would otherwise wait for it forever.
+     * Whether all nodes of the shard but this primary and the candidate are followers. A vote counts only in the epoch of its request, and
+     * the candidate had not replaced this primary when it sent that.
+     *
+     * <p>A candidate with an unclaimed term never replies as a follower. Without this rule, a restarted primary would wait forever.
      */
     private boolean isOnlyPossibleSuccessor(Node candidate, long epoch) {
         Node me = state.myself;

@@ -9,6 +9,8 @@ import io.granary.gossip.StoredRecords;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The rules of stored in-sync sets that need several nodes. The invariant fails if a primary lacks an acknowledged write. */
 final class InSyncSetTest extends OnQuorumCluster {
@@ -176,12 +178,13 @@ final class InSyncSetTest extends OnQuorumCluster {
         assertThat(primary.replication().term()).isGreaterThan(replica.replication().term());
     }
 
-    /** The primary is the only voter. It waits for the later term, and is contested since its first vote. */
-    @Test
+    /** Each majority includes the primary. It waits for the later term, and is contested since its first vote. */
+    @ParameterizedTest
+    @CsvSource({"1, 2", "2, 1"})
     @Tag("system")
-    void aRestartedPrimaryVotesAgainForAWinnerThatHasForgottenItsElection() {
-        start(1, 2);
-        awaitStored(3);
+    void aRestartedPrimaryVotesAgainForAWinnerThatHasForgottenItsElection(int shards, int replicas) {
+        start(shards, replicas);
+        awaitStored(1 + replicas);
         winAndForget();
         restart(primary);
         replica.replication().stuck(false);

@@ -166,7 +166,10 @@ public final class Agreement implements AutoCloseable {
         wake();
     }
 
-    /** Saves before the reset is acknowledged, because a restart may load old keys, and claim their slots. */
+    /**
+     * Saves before the reset is acknowledged, because a restart may load old keys, and claim their slots. A failed save is only reported
+     * and repeated, so that a node with a full disk can leave.
+     */
     private void leftCluster() {
         if (sharing.isOn()) {
             nodes.lookAround();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The document that a node has now, in memory and in its file. Any thread may use it. A thread that holds the locks of slots may change
- * the document, but must not {@link #store} it.
+ * the document, but must not {@link #store} it, except for CLUSTER RESET, which waits for the disk anyway.
  *
  * <p>The phase says what the document counts for when nodes meet:
  * <ul>
