@@ -18,9 +18,10 @@ import org.junit.jupiter.api.Tag;
 class FailoverWithMinReplicasTest {
 
     private static final int FAILOVERS = 4;
-    private static final int WRITES = 150;
+    private static final int WRITES_AFTER_FAILOVER = 150;
 
     private final Set<String> replies = new ConcurrentSkipListSet<>();
+    private volatile boolean failingOver;
 
     @Simulated
     void aPlannedFailoverRefusesNoWrite() {
@@ -29,11 +30,13 @@ class FailoverWithMinReplicasTest {
             for (int i = 0; i < FAILOVERS; i++) {
                 cluster.awaitCountedReplicas();
                 JvmNode successor = shard.get(i % 2);
+                failingOver = true;
                 List<CompletableFuture<Void>> writers = shard.stream().flatMap(node -> Stream.of(
                         write(node, "SET", "{b}", "1"), write(node, "EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "{b}"))).toList();
                 assertThat(successor.accepts("CLUSTER", "FAILOVER")).isTrue();
+                cluster.await("the replica takes over", () -> successor.view().isMine(DurableCluster.SLOT));
+                failingOver = false;
                 writers.forEach(CompletableFuture::join);
-                assertThat(successor.view().isMine(DurableCluster.SLOT)).isTrue();
             }
             assertThat(replies).containsExactly("MOVED", "OK");
         }
@@ -53,7 +56,7 @@ class FailoverWithMinReplicasTest {
     private CompletableFuture<Void> write(JvmNode node, String... request) {
         return CompletableFuture.runAsync(() -> {
             try (Connection client = Connection.raw(node.port())) {
-                for (int i = 0; i < WRITES; i++) {
+                for (int i = 0; i < WRITES_AFTER_FAILOVER; i += failingOver ? 0 : 1) {
                     replies.add(client.ask(request).text().split(" ", 2)[0]);
                     Pause.ms(1);
                 }
