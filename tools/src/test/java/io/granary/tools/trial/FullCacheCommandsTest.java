@@ -276,6 +276,8 @@ class FullCacheCommandsTest {
 
         void empty() {
             Stream.of("BGSAVE CANCEL", "FT.DROPINDEX 1", "FLUSHALL SYNC", "MEMORY PURGE").forEach(node::ask);
+            // the keys are freed in the background, and only after the save has ended
+            node.awaitUntil(() -> node.info("memory", "mem_budget_flushed") == 0);
             stored = null;
         }
 
@@ -283,9 +285,7 @@ class FullCacheCommandsTest {
             if (stored != value) {
                 Stream.of("{k}*", "doc*").flatMap(pattern -> node.ask("KEYS " + pattern).items().stream())
                         .forEach(key -> node.ask("DEL " + key.text()));
-                // samples are five times as large in a reply
-                int bytes = value == LargeValue.TIME_SERIES ? valueBytes() / 5 : valueBytes();
-                value.creation(ORIGINAL, compresses, bytes).gather(Gatherers.windowFixed(100)).forEach(batch -> {
+                value.creation(ORIGINAL, compresses, valueBytes()).gather(Gatherers.windowFixed(100)).forEach(batch -> {
                     batch.forEach(node.client()::request);
                     batch.forEach(request -> assertThat(node.client().frame()).as(request[0]).isNotInstanceOf(Frame.ErrorFrame.class));
                 });

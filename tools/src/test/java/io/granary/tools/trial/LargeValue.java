@@ -109,8 +109,10 @@ enum LargeValue {
     Stream<String[]> creation(String key, boolean compressible, int bytes) {
         Random random = new Random(1);
         int each = elementBytes >= BYTES / 10 ? bytes / (BYTES / elementBytes) : elementBytes;
+        // samples are five times as large in a reply
+        int storedBytes = this == TIME_SERIES ? bytes / 5 : bytes;
         return Stream.of(requests.replace("@", key).split("; ", -1))
-                .flatMap(request -> IntStream.range(0, request.contains("$") && !isRecord() ? bytes / each : 1).mapToObj(i -> {
+                .flatMap(request -> IntStream.range(0, request.contains("$") && !isRecord() ? storedBytes / each : 1).mapToObj(i -> {
                     String text = request.replace("#000000", Long.toString(i * 1_000_000L)).replace("#", Integer.toString(i));
                     return Stream.of(text.split(" ", -1))
                             .map(word -> word.contains("$") ? word.replace("$", element(random, compressible, each)) : word)
