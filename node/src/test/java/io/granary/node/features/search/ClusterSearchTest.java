@@ -251,8 +251,11 @@ class ClusterSearchTest {
         same(with(search, "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "REDUCE", "MAX", "1", "@price", "AS", "high",
                 "SORTBY", "1", "@town"));
         same(with(byKey, "APPLY", "@price * 2", "AS", "twice", "FILTER", "@twice > 100"));
-        same("FT.HYBRID", "books", "SEARCH", "tower", "SCORER", "TFIDF", "YIELD_SCORE_AS", "words", "VSIM", "@place", "$v", "RANGE", "2",
-                "RADIUS", "90", "YIELD_SCORE_AS", "near", "FILTER", "@price:[100 250]", "PARAMS", "2", "v", "\0\0\0\0\0\0\0\0");
+        String[] inRange = {"FT.HYBRID", "books", "SEARCH", "tower", "SCORER", "TFIDF", "YIELD_SCORE_AS", "words", "VSIM", "@place", "$v",
+            "RANGE", "2", "RADIUS", "90", "YIELD_SCORE_AS", "near", "FILTER", "@price:[100 250]", "PARAMS", "2", "v", "\0\0\0\0\0\0\0\0",
+            "SORTBY", "4", "@__score", "DESC", "@__key", "ASC"};
+        assertThat(reference.ask(inRange).toString()).contains("words", "near", "book:172");
+        same(inRange);
         same("FT.HYBRID", "books", "SEARCH", "x", "VSIM", "@price", "$v", "PARAMS", "2", "v", "a");
         same("FT.HYBRID", "books", "SEARCH", "x", "VSIM", "@place", "$v", "PARAMS", "2", "v", "a");
     }
