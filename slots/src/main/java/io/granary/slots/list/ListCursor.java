@@ -24,6 +24,7 @@ public final class ListCursor {
     /** Places in a small list. They are no addresses, because SORT reads other values meanwhile, which may end the list's view. */
     private long next;
     private long current;
+    private long elementBytes;
 
     ListCursor(PackedValue packed, long first, boolean backwards) {
         this.memory = packed.memory();
@@ -56,9 +57,9 @@ public final class ListCursor {
             return false;
         }
         current = next;
-        element.read(memory, start + current);
+        elementBytes = element.readAndMeasure(memory, start + current);
         if (!backwards) {
-            next = Listpack.next(memory, start + current) - start;
+            next = current + elementBytes;
         } else {
             next = current == Listpack.first(0) ? -1 : Listpack.previous(memory, start + current) - start;
         }
@@ -67,11 +68,11 @@ public final class ListCursor {
 
     private boolean next(PlaceTree list) {
         // the constructor has already found the first element
-        if (next < 0 || (current > 0 && !(backwards ? list.previous() : list.next()))) {
+        if (next < 0 || (current > 0 && !(backwards ? list.previous() : list.next(elementBytes)))) {
             return false;
         }
         current++;
-        list.read(element);
+        elementBytes = list.read(element);
         return true;
     }
 

@@ -32,6 +32,16 @@ public final class PackedElement {
         return read(memory, Listpack.stringOffset(memory, element), Listpack.stringLength(memory, element));
     }
 
+    /** Reads an element of a listpack, and returns the distance to the next one. A walk thus decodes the length of a string only once. */
+    public long readAndMeasure(MemorySegment memory, long element) {
+        read(memory, element);
+        if (isUnwritten) {
+            return Listpack.next(memory, element) - element;
+        }
+        long dataBytes = offset + length - element;
+        return dataBytes + Listpack.lengthBytes(dataBytes);
+    }
+
     /** Reads an integer, which is shown as its text. Returns this object. */
     public PackedElement read(long value) {
         integer = value;

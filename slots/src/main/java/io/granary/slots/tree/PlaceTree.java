@@ -97,9 +97,9 @@ public final class PlaceTree extends SequenceTree {
         return element.read(memory, at + shift());
     }
 
-    /** As {@link #element}, but reads the element into the caller's object. */
-    public void read(PackedElement into) {
-        into.read(memory, at + shift());
+    /** As {@link #element}, but reads the element into the caller's object. Returns its size for {@link #next(long)}. */
+    public long read(PackedElement into) {
+        return into.readAndMeasure(memory, at + shift());
     }
 
     /** Finds the element with a rank. The rank must be below {@link #size}. */
@@ -124,7 +124,12 @@ public final class PlaceTree extends SequenceTree {
 
     /** Moves to the next element; returns false after the last one. The value must not have changed since {@link #at}. */
     public boolean next() {
-        long next = after(at, 1);
+        return next(after(at, 1) - at);
+    }
+
+    /** As {@link #next()}, if the size of the current element is known. */
+    public boolean next(long elementBytes) {
+        long next = at + elementBytes;
         if (next < leafEnd()) {
             at = next;
             return true;
