@@ -97,7 +97,7 @@ public final class PlaceTree extends SequenceTree {
         return element.read(memory, at + shift());
     }
 
-    /** As {@link #element}, but reads the element into the caller's object. Returns its size for {@link #next(long)}. */
+    /** As {@link #element}, but reads the element into the caller's object. Returns its size for {@link #next}. */
     public long read(PackedElement into) {
         return into.readAndMeasure(memory, at + shift());
     }
@@ -122,12 +122,11 @@ public final class PlaceTree extends SequenceTree {
         at = index <= elements / 2 ? after(leaf + LEAF_HEADER_BYTES, index) : before(leafEnd(), elements - index);
     }
 
-    /** Moves to the next element; returns false after the last one. The value must not have changed since {@link #at}. */
-    public boolean next() {
-        return next(after(at, 1) - at);
-    }
-
-    /** As {@link #next()}, if the size of the current element is known. */
+    /**
+     * Moves to the next element; returns false after the last one. The value must not have changed since {@link #at}.
+     *
+     * @param elementBytes the size of the current element
+     */
     public boolean next(long elementBytes) {
         long next = at + elementBytes;
         if (next < leafEnd()) {

@@ -94,7 +94,7 @@ final class PlaceTreeModel extends TreeModel {
         for (int i = 0; i < 10; i++) {
             int next = forward ? rank + 1 : rank - 1;
             boolean more = next >= 0 && next < list.size();
-            assertThat(forward ? tree.next() : tree.previous()).isEqualTo(more);
+            assertThat(forward ? tree.next(tree.read(new PackedElement())) : tree.previous()).isEqualTo(more);
             if (!more) {
                 return;
             }
@@ -130,7 +130,7 @@ final class PlaceTreeModel extends TreeModel {
             tree.at(0);
             do {
                 found.add(shown());
-            } while (tree.next());
+            } while (tree.next(tree.read(new PackedElement())));
         }
         assertThat(found).isEqualTo(list);
         assertThat(tree.head().bytes()).isEqualTo(slot.bytes);
