@@ -37,12 +37,13 @@ final class Acceptors implements AutoCloseable {
                 : loops.transport().eventLoops(1, loops.threads().forEventLoops("accept"));
         if (own != null) {
             own.forEach(LongSleep::allow);
+            loops.acceptor(own.next());
         }
     }
 
     /** A bootstrap whose connections are served by these event loops. */
     ServerBootstrap bootstrap(EventLoopGroup serving) {
-        return new ServerBootstrap().group(own == null ? loops.group() : own, serving).option(ChannelOption.SO_BACKLOG, backlog);
+        return new ServerBootstrap().group(loops.acceptor(), serving).option(ChannelOption.SO_BACKLOG, backlog);
     }
 
     /**

@@ -61,6 +61,7 @@ public final class EventLoops implements AutoCloseable {
     private final IdentityHashMap<EventExecutor, Loop> loops = new IdentityHashMap<>();
     private final List<LoopStatistics> statistics = new ArrayList<>();
     private final PeriodicTasks tasks;
+    private volatile EventLoop acceptor;
 
     /** What belongs to one event loop. */
     record Loop(Dispatcher dispatcher, LoopBuffers buffers) {}
@@ -80,6 +81,7 @@ public final class EventLoops implements AutoCloseable {
         group = transport.eventLoops(count, new ClientThreads(threads));
         group.forEach(executor -> add(executor, dispatchers, randoms));
         choreLoop = group.next();
+        acceptor = choreLoop;
         EventLoopGroup own = standaloneServers > 0 ? transport.eventLoops(standaloneServers, new ClientThreads(threads)) : null;
         standaloneGroup = own;
         for (int i = 0; own != null && i < standaloneServers; i++) {
@@ -133,6 +135,15 @@ public final class EventLoops implements AutoCloseable {
     /** The event loop that serves all clients of a standalone server inside the cluster. */
     public EventLoop standalone(int server) {
         return standalone.isEmpty() ? choreLoop : standalone.get(server % standalone.size());
+    }
+
+    /** The event loop that accepts the connections of clients. */
+    public EventLoop acceptor() {
+        return acceptor;
+    }
+
+    void acceptor(EventLoop separate) {
+        acceptor = separate;
     }
 
     /** Whether one event loop serves all clients. */

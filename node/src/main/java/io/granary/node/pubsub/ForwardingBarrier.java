@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * single redis-server receives them in this order. Here the SUBSCRIBE may take the longer route.
  *
  * <p>BEHAVIOR. Each forwarding node keeps a connection on which it echoes {@link #PROBE} after it has forwarded all earlier requests. A
- * message without a subscriber is published after these echoes, which take one round trip. A client that keeps publishing to empty channels
- * gets only one barrier per second. Messages of scripts and transactions get none.
+ * message without a subscriber is published after two round trips: an echo can overtake a request that has left just before it on another
+ * connection. A client that keeps publishing to empty channels gets only one barrier per second. Scripts and transactions get none.
  *
  * <p>Only the event loop of the server uses this class.
  */
@@ -49,6 +49,8 @@ public final class ForwardingBarrier {
     private final AttributeKey<Misses> misses = AttributeKey.valueOf(ForwardingBarrier.class, "misses");
 
     private record Misses(int count, long latestMs) {}
+
+    private record Probe(Publication publication, boolean isLast) {}
 
     ForwardingBarrier(PubSub pubsub) {
         this.pubsub = pubsub;
@@ -83,7 +85,7 @@ public final class ForwardingBarrier {
         }
         Publication publication = new Publication(publisher, message, replicated, nowMs, responsive.size());
         publication.client = publisher.suspension().block(TIMEOUT_MS, publication);
-        responsive.forEach(each -> each.probe(publication));
+        responsive.forEach(each -> each.send(new Probe(publication, false)));
         return true;
     }
 
@@ -91,19 +93,19 @@ public final class ForwardingBarrier {
     private final class Forwarder extends ClosingHandler {
 
         private final Channel channel;
-        private final Queue<Publication> probed = new ArrayDeque<>();
+        private final Queue<Probe> probed = new ArrayDeque<>();
 
         Forwarder(Channel channel) {
             this.channel = channel;
         }
 
         boolean isResponsive(long nowMs) {
-            Publication oldest = probed.peek();
-            return oldest == null || nowMs - oldest.begunMs < TIMEOUT_MS;
+            Probe oldest = probed.peek();
+            return oldest == null || nowMs - oldest.publication().begunMs < TIMEOUT_MS;
         }
 
-        void probe(Publication publication) {
-            probed.add(publication);
+        void send(Probe probe) {
+            probed.add(probe);
             channel.writeAndFlush(channel.alloc().buffer(1).writeByte(PROBE), channel.voidPromise());
         }
 
@@ -117,7 +119,12 @@ public final class ForwardingBarrier {
 
         private void echoed(int count) {
             for (int i = 0; i < count && !probed.isEmpty(); i++) {
-                probed.remove().echoed();
+                Probe probe = probed.remove();
+                if (probe.isLast() || !channel.isActive()) {
+                    probe.publication().echoed();
+                } else {
+                    send(new Probe(probe.publication(), true));
+                }
             }
         }
 

@@ -4,6 +4,7 @@ import io.granary.node.pubsub.ForwardingBarrier;
 import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -15,29 +16,30 @@ final class BarrierEcho extends ClosingHandler {
     /** Takes the place of the line that describes a client. See {@link Reception}. */
     static final String INTRODUCTION = "BARRIER";
 
-    /** The event loop needs one poll to accept a connection, and another one to read its requests. */
-    private static final int POLLS = 2;
+    private final StandaloneEntrance entrance;
 
-    private final DialTurns turns;
-
-    BarrierEcho(DialTurns turns) {
-        this.turns = turns;
+    BarrierEcho(StandaloneEntrance entrance) {
+        this.entrance = entrance;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        while (bytes.isReadable()) {
-            if (bytes.readByte() == ForwardingBarrier.PROBE) {
-                echoAfter(POLLS, context);
+        Runnable echo = () -> context.writeAndFlush(context.alloc().buffer(1).writeByte(ForwardingBarrier.PROBE));
+        try {
+            while (bytes.isReadable()) {
+                if (bytes.readByte() == ForwardingBarrier.PROBE) {
+                    // one poll accepts a new connection, and another one reads its requests
+                    afterPoll(entrance.acceptor(), () -> afterPoll(context.executor(), () -> entrance.turns().afterCurrent(echo)));
+                }
             }
+        } finally {
+            bytes.release();
         }
-        bytes.release();
     }
 
     /** Unlike an ordinary task, one that a task has scheduled runs only after the next poll. */
-    private void echoAfter(int polls, ChannelHandlerContext context) {
-        Runnable echo = () -> context.writeAndFlush(context.alloc().buffer(1).writeByte(ForwardingBarrier.PROBE));
-        context.executor().schedule(polls > 0 ? () -> echoAfter(polls - 1, context) : () -> turns.afterCurrent(echo), 0, TimeUnit.SECONDS);
+    private static void afterPoll(EventExecutor loop, Runnable task) {
+        loop.execute(() -> loop.schedule(task, 0, TimeUnit.SECONDS));
     }
 }

@@ -167,7 +167,7 @@ final class PreparedConnections {
                 dialled();
                 barrier = context.channel();
                 context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), BarrierEcho.INTRODUCTION + "\n"));
-                context.pipeline().replace(this, null, new BarrierEcho(entrance.turns()));
+                context.pipeline().replace(this, null, new BarrierEcho(entrance));
             } else {
                 dialled();
                 ready.add(this);

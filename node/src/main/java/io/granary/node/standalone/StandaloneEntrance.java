@@ -236,6 +236,10 @@ public final class StandaloneEntrance implements StandaloneClients {
         loop().execute(() -> dialled.keySet().stream().filter(each -> node.equals(dialled.get(each))).toList().forEach(Channel::close));
     }
 
+    EventLoop acceptor() {
+        return loops.acceptor();
+    }
+
     /** The event loop of the clients. */
     private EventLoop loop() {
         return loops.standalone(server);
