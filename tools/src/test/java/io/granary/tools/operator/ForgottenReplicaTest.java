@@ -283,7 +283,10 @@ class ForgottenReplicaTest extends WithOperator {
     }
 
     private void promoteReplica() {
-        advice(replica).subList(0, 2).forEach(command -> granary(0, command));
+        List<String> commands = advice(replica);
+        granary(0, commands.getFirst());
+        // a primary that has already met the replica may be loading its data by now
+        assertThat(Run.of(withPassword(commands.get(1))).out()).containsPattern(": (OK|LOADING)");
     }
 
     private void keepReplica() throws IOException {
@@ -350,7 +353,10 @@ class ForgottenReplicaTest extends WithOperator {
     }
 
     private static Run granary(int code, String line) {
-        String withPassword = line.replaceFirst(" ", " -a " + Site.OLD_PASSWORD + " ");
-        return Run.expecting(code, withPassword.split(" "));
+        return Run.expecting(code, withPassword(line));
+    }
+
+    private static String[] withPassword(String line) {
+        return line.replaceFirst(" ", " -a " + Site.OLD_PASSWORD + " ").split(" ");
     }
 }
