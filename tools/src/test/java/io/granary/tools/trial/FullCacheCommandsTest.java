@@ -45,6 +45,10 @@ class FullCacheCommandsTest {
 
     private static final String ORIGINAL = "{k}original";
     private static final int FILLER_BYTES = 3000;
+    /** With the machine code of all commands, the JVM exceeds the 150 MB that {@code maxmemory auto} plans for. */
+    private static final long JVM_BYTES_MAX = 165L << 20;
+    /** With less free memory, a small node is under pressure. */
+    private static final long FREE_BYTES = 32L << 20;
     /** Only these keys have an expiry, so the policy evicts no value of the test. */
     private static final String FILL = "for i = 1, 100 do redis.call('SET', KEYS[1] .. i, ARGV[1], 'EX', 99999) end";
 
@@ -153,8 +157,8 @@ class FullCacheCommandsTest {
             // the cache keeps the memory of the last large request free for ten seconds
             await().atMost(Duration.ofSeconds(30)).pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
                 full.fill();
-                assertThat(full.node.info("memory", "used_memory")).as(full.state())
-                        .isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
+                assertThat(full.node.info("memory", "mem_budget_runtime")).as(full.state()).isLessThan(JVM_BYTES_MAX + limitBytes / 64);
+                assertThat(full.usesItsMemory()).as(full.state()).isTrue();
             });
             if (full.node.spilledBytes() == 0) {
                 // the resident size includes the page cache of a spill, so otherwise only the kernel can judge
@@ -268,6 +272,13 @@ class FullCacheCommandsTest {
             if (saves && node.info("persistence", "rdb_bgsave_in_progress") == 0) {
                 node.ask("BGSAVE");
             }
+        }
+
+        /** Whether the data have reached {@code maxmemory}, or only the memory that must stay free is left. */
+        boolean usesItsMemory() {
+            long usedBytes = Stream.of("data", "gaps", "runtime").mapToLong(part -> node.info("memory", "mem_budget_" + part)).sum();
+            return node.info("memory", "used_memory") > node.info("memory", "maxmemory") / 100 * 95
+                    || limitBytes - usedBytes < Math.max(FREE_BYTES, limitBytes / 16);
         }
 
         boolean hasEvictableKeys() {
