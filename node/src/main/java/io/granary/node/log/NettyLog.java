@@ -4,8 +4,10 @@ import io.granary.node.system.Uncaught;
 import io.netty.util.concurrent.AbstractEventExecutor;
 import io.netty.util.concurrent.DefaultPromise;
 import io.netty.util.internal.logging.AbstractInternalLogger;
+import io.netty.util.internal.logging.FormattingTuple;
 import io.netty.util.internal.logging.InternalLogger;
 import io.netty.util.internal.logging.InternalLoggerFactory;
+import io.netty.util.internal.logging.MessageFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,9 +105,8 @@ public final class NettyLog extends InternalLoggerFactory {
 
         @Override
         public void warn(String format, Object... arguments) {
-            int last = arguments.length - 1;
-            Throwable cause = last >= 0 && arguments[last] instanceof Throwable thrown ? thrown : null;
-            warn(filled(format, arguments), cause);
+            FormattingTuple filled = MessageFormatter.arrayFormat(format, arguments);
+            warn(filled.getMessage(), filled.getThrowable());
         }
 
         @Override
@@ -116,20 +117,6 @@ public final class NettyLog extends InternalLoggerFactory {
             if (ofTask && cause != null) {
                 Uncaught.report(cause);
             }
-        }
-
-        private static String filled(String format, Object[] arguments) {
-            StringBuilder out = new StringBuilder(format.length() + 64);
-            int from = 0;
-            for (Object argument : arguments) {
-                int hole = format.indexOf("{}", from);
-                if (hole < 0) {
-                    break;
-                }
-                out.append(format, from, hole).append(argument);
-                from = hole + 2;
-            }
-            return out.append(format, from, format.length()).toString();
         }
 
         @Override

@@ -9,7 +9,6 @@ import java.util.regex.Pattern;
  */
 public enum ErrorText {
     UNKNOWN_COMMAND("unknown command"),
-    UNKNOWN_SUBCOMMAND("unknown subcommand"),
     /** The server does not know a command, a subcommand or an option. */
     UNKNOWN_WORD("^ERR unknown"),
     /** A command of Granary needs another one, which the configuration has removed. */
