@@ -49,8 +49,6 @@ final class UnitCleanup {
         leastPageBytes = Math.min(leastPageBytes, pageBytes);
         if (pageBytes > leastPageBytes && pageBytes - leastPageBytes > toleratedBytes()) {
             if (budget.roomBytes() < 0) {
-                // the budget for values that stay uncompressed dates from when there was room
-                keyspace.compression().reopenedBytesMax(0);
                 shrinkSnapshot();
                 freeRemoved();
                 services.defrag().workInsideUnit(toleratedBytes(), leastPageBytes);

@@ -68,6 +68,8 @@ final class Recompression {
     /** Open values count in their memory groups, which evict for them. */
     private long reopenedBytesMax() {
         long bytes = ReopenedBudget.bytes(compression.reopenedBytes(), keyspace.usedMemory(), memory.headroomBytes(), memory.canEvict());
+        // others may take the free memory before the next tick, so the reserve has to cover the growth until then
+        bytes = Math.min(bytes, compression.reopenedBytes() + condition.budget().limit().keptBytes());
         return memory.groups().figures().stream().mapToLong(GroupFigures::limitBytes).filter(limit -> limit > 0)
                 .map(limit -> limit / GROUP_DIVISOR).reduce(bytes, Math::min);
     }

@@ -284,15 +284,17 @@ class ValueCompressionTest {
     }
 
     @Simulated
-    void aScriptLeavesNoMoreValuesOpenWhenMemoryHasBecomeShort() throws InterruptedException {
-        try (TestNode node = TestNode.start("--compression", "yes"); Connection client = node.connect()) {
+    void scriptsLeaveFewValuesOpenIfTheMemoryHasShrunkSinceTheLastTick() throws InterruptedException {
+        try (TestNode node = TestNode.start("--compression", "yes", "--memory-limit", "128mb"); Connection client = node.connect()) {
             fill(client, SESSIONS, FEW);
             train(client);
             IntStream.range(0, 300).forEach(i -> client.ask("SET", "large" + i, "x".repeat(60_000)));
             Thread.sleep(200);
             assertThat(client.askAll(List.of(request("CONFIG", "SET", "memory-limit", "16mb"),
-                    request("EVAL", "for i = 0, 299 do redis.call('SETRANGE', 'large' .. i, 0, 'y') end return 'done'", "0"))))
-                    .map(Frame::text).containsExactly("OK", "done");
+                    request("EVAL", "for i = 0, 299 do redis.call('GETBIT', 'large' .. i, 0) end return 'read'", "0"),
+                    request("EVAL", "for i = 0, 299 do redis.call('SETRANGE', 'large' .. i, 0, 'y') end return 'edited'", "0"))))
+                    .map(Frame::text).containsExactly("OK", "read", "edited");
+            assertThat(dataBytes(client)).isLessThan(8 << 20);
         }
     }
 
