@@ -36,6 +36,8 @@ final class LogSender {
     /** Whether this sender had nothing to send. Then the next writer wakes it. */
     private final AtomicBoolean idle = new AtomicBoolean();
     private boolean flushing;
+    /** Whether the next round was postponed for a pop. */
+    private boolean awaitsPop;
     private boolean started;
 
     /** @param onLost gets the reason when the next bytes are no longer there */
@@ -94,7 +96,12 @@ final class LogSender {
         }
         boolean more = idle.get() && (reader.sendableEnd() > offset || acknowledgements.asks());
         if (more && idle.compareAndSet(true, false)) {
-            if (first && channel.eventLoop().inEventLoop() && gathering.isCalm() && !reader.isHeld()) {
+            if (!first || !channel.eventLoop().inEventLoop()) {
+                sendSoon();
+                return;
+            }
+            awaitsPop = reader.isHeld();
+            if (gathering.isCalm() && !awaitsPop) {
                 send();
             } else {
                 sendSoon();
@@ -124,6 +131,8 @@ final class LogSender {
         if (flushing || !started || closed) {
             return;
         }
+        boolean hasPop = awaitsPop;
+        awaitsPop = false;
         acknowledgements.askForThoseWhoWait();
         long from = offset;
         long to = reader.sendableEnd();
@@ -135,7 +144,7 @@ final class LogSender {
             return;
         }
         if (mayGather(from, to)) {
-            gathering.begin();
+            gathering.begin(hasPop);
         }
         int round = part.readableBytes();
         ByteBuf next;

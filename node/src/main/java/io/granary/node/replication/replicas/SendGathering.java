@@ -58,18 +58,24 @@ final class SendGathering {
         return loop.calmTurns() != leftCalmTurns;
     }
 
-    /** Called before bytes are written for which no client waits. */
-    void begin() {
-        if (gathers) {
-            return;
-        }
+    /**
+     * Called before bytes are written for which no client waits.
+     *
+     * @param hasPop whether they end with a job that a worker has already taken. Nobody looks for it on a replica, so it is collected for
+     *     the whole period, even by an event loop that is calm or sleeps
+     */
+    void begin(boolean hasPop) {
         long now = nanos.getAsLong();
-        if (!isCalm() && now - leftNanos < PERIOD_NANOS && cork(true)) {
+        if (!gathers && (hasPop || !isCalm()) && now - leftNanos < PERIOD_NANOS && cork(true)) {
             gathers = true;
             lookLater(now);
-            awaitSleep();
-        } else {
+        } else if (!gathers) {
             left(now);
+        } else if (!hasPop && !awaitsSleep && isCalm()) {
+            end(now);
+        }
+        if (gathers && !hasPop) {
+            awaitSleep();
         }
     }
 

@@ -30,7 +30,11 @@ class SendGatheringTest {
     }
 
     private void write(String text) {
-        connection.gathering().begin();
+        write(text, false);
+    }
+
+    private void write(String text, boolean hasPop) {
+        connection.gathering().begin(hasPop);
         connection.sender().writeAndFlush(ByteBufUtil.writeAscii(connection.sender().alloc(), text));
         connection.gathering().written();
     }
@@ -70,6 +74,25 @@ class SendGatheringTest {
         connection.rest();
         assertThat(connection.gathers()).as("nothing waits while the event loop sleeps").isFalse();
         assertThat(connection.received(5)).isEqualTo("aaabc");
+    }
+
+    @Test
+    void takenJobsWaitThroughASleepUntilThePeriodEndsOrAnotherWriteFollows() throws Exception {
+        for (String job : new String[] {"a", "b", "c"}) {
+            connection.run(() -> write(job, true));
+            connection.rest();
+        }
+        assertThat(connection.gathers()).isTrue();
+        connection.pass(1);
+        connection.settle();
+        assertThat(connection.gathers()).isFalse();
+
+        connection.run(() -> write("d", true));
+        connection.rest();
+        assertThat(connection.gathers()).isTrue();
+        connection.run(() -> write("e"));
+        assertThat(connection.gathers()).as("a client may read this write from the replica").isFalse();
+        assertThat(connection.received(5)).isEqualTo("abcde");
     }
 
     @Test
