@@ -124,6 +124,8 @@ final class LogSender {
 
     /** Sends a round, unless the previous one is still on its way. Call this on the event loop. */
     void send() {
+        boolean hasPop = awaitsPop;
+        awaitsPop = false;
         if (!closed && reader != null && spool.failure() != null) {
             onLost.accept(spool.failure());
             return;
@@ -131,8 +133,6 @@ final class LogSender {
         if (flushing || !started || closed) {
             return;
         }
-        boolean hasPop = awaitsPop;
-        awaitsPop = false;
         acknowledgements.askForThoseWhoWait();
         long from = offset;
         long to = reader.sendableEnd();
@@ -145,6 +145,8 @@ final class LogSender {
         }
         if (mayGather(from, to)) {
             gathering.begin(hasPop);
+        } else {
+            gathering.awaitSleep();
         }
         int round = part.readableBytes();
         ByteBuf next;

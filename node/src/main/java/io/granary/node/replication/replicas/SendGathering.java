@@ -14,7 +14,11 @@ import java.util.function.LongSupplier;
  * leaves at once ({@link LogSender#wake}). If the event loop is not calm, a send within {@value #PERIOD_MICROS}
  * microseconds after the last one is delayed. It leaves when this period is over, or when the event loop goes to sleep. The bytes wait in
  * the operating system and not in this process ({@code TCP_CORK}, see tcp(7)). So they are sent even if the process is killed meanwhile.
- * Only connections of epoll support this; on others all bytes leave at once. Used on the event loop of the connection.
+ *
+ * <p>Nobody looks on a replica for a job that a worker has already taken. So a send with a pop is delayed even if the event loop is calm or
+ * goes to sleep, together with the other writes of its turn. The next send without a pop ends this exception.
+ *
+ * <p>Only connections of epoll support this; on others all bytes leave at once. Used on the event loop of the connection.
  */
 final class SendGathering {
 
@@ -61,8 +65,7 @@ final class SendGathering {
     /**
      * Called before bytes are written for which no client waits.
      *
-     * @param hasPop whether they end with a job that a worker has already taken. Nobody looks for it on a replica, so it is collected for
-     *     the whole period, even by an event loop that is calm or sleeps
+     * @param hasPop whether they were postponed for a pop
      */
     void begin(boolean hasPop) {
         long now = nanos.getAsLong();
@@ -74,7 +77,7 @@ final class SendGathering {
         } else if (!hasPop && !awaitsSleep && isCalm()) {
             end(now);
         }
-        if (gathers && !hasPop) {
+        if (!hasPop) {
             awaitSleep();
         }
     }
@@ -110,8 +113,9 @@ final class SendGathering {
         lookLater(now);
     }
 
-    private void awaitSleep() {
-        if (!awaitsSleep) {
+    /** Lets the collected bytes leave before the event loop sleeps. */
+    void awaitSleep() {
+        if (gathers && !awaitsSleep) {
             awaitsSleep = true;
             loop.beforeSleep(beforeSleep);
         }

@@ -92,7 +92,13 @@ class SendGatheringTest {
         assertThat(connection.gathers()).isTrue();
         connection.run(() -> write("e"));
         assertThat(connection.gathers()).as("a client may read this write from the replica").isFalse();
-        assertThat(connection.received(5)).isEqualTo("abcde");
+
+        connection.run(() -> write("f", true));
+        connection.run(connection.gathering()::awaitSleep);
+        assertThat(connection.gathers()).isTrue();
+        connection.rest();
+        assertThat(connection.gathers()).as("after a large round").isFalse();
+        assertThat(connection.received(6)).isEqualTo("abcdef");
     }
 
     @Test
