@@ -234,7 +234,7 @@ class CompressedTwinTest {
     private void play(Supplier<String> requests) {
         for (int round = 0; round < Tier.size(15, 300); round++) {
             compression.openBytesMax(random.nextBoolean() ? 0 : 300_000);
-            compression.reopenedBytesMax(random.nextBoolean() ? 0 : 100_000);
+            compression.reopenedBytesMax(random.nextBoolean() ? 0 : 100_000, 200_000);
             askDuringSnapshot(40, requests);
             compression.closeIdle(round * 1000L, () -> false);
             keyspace.reclaim();

@@ -225,8 +225,13 @@ public final class Compression {
         return Math.max(0, recent.bytesMax - recent.bytes.get());
     }
 
-    /** Sets the budget for reopened values. {@link #closeIdle} compresses those that exceed it. */
-    public void reopenedBytesMax(long bytes) {
+    /**
+     * Sets the budget for reopened values. {@link #closeIdle} compresses those that exceed it.
+     *
+     * @param growthBytes how much may be decompressed into it until the next call
+     */
+    public void reopenedBytesMax(long bytes, long growthBytes) {
+        reopened.allowedBytes.set(growthBytes);
         reopened.bytesMax = recent.bytesMax == 0 ? 0 : bytes;
     }
 

@@ -29,6 +29,9 @@ final class OpenValues {
         final AtomicLong bytes = new AtomicLong();
         volatile long bytesMax;
 
+        /** How much may still be decompressed. The charges do not show this, because they remain after an overwrite. */
+        final AtomicLong allowedBytes = new AtomicLong();
+
         /** The least charge for a value. It limits their number, because each takes about 100 bytes of the Java heap. */
         volatile long valueBytesMin;
 
@@ -106,7 +109,8 @@ final class OpenValues {
     }
 
     private boolean fitsReopened(long valueBytes) {
-        return reopened.budget.bytes.get() + reopened.budget.charge(valueBytes) <= reopened.budget.bytesMax;
+        Budget budget = reopened.budget;
+        return budget.allowedBytes.get() > 0 && budget.bytes.get() + budget.charge(valueBytes) <= budget.bytesMax;
     }
 
     /**
@@ -130,13 +134,19 @@ final class OpenValues {
         Value known = reopened.values.get(value);
         known = known == null ? recent.values.get(value) : known;
         if (known != null) {
-            return known;
+            if (reopenedBytes == 0 || known.isEdited) {
+                return known;
+            }
+            // an overwrite has compressed it since
+            queueOf(known).values.remove(known);
+            queueOf(known).budget.bytes.addAndGet(-known.chargedBytes);
         }
         value.isReopened = reopenedBytes > 0 && fitsReopened(reopenedBytes);
         queueOf(value).values.put(value, value);
         if (reopenedBytes > 0) {
             // at once, because one command may open many values
             queueOf(value).charge(value, reopenedBytes);
+            reopened.budget.allowedBytes.addAndGet(value.isReopened ? -reopenedBytes : 0);
         }
         return value;
     }

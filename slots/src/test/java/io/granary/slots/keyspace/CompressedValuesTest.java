@@ -180,7 +180,7 @@ class CompressedValuesTest {
     void valuesThatKeepBeingEditedStayOpenBesideABulkLoad() {
         List.of("HSET h# a 1 b ~", "RPUSH feed# ~ ~ ~ ~ ~ ~ ~ ~ ~ ~", "SET bits# ~~~~~").forEach(request -> repeat(100, request));
         compression.openBytesMax(OPEN_BYTES / 4);
-        compression.reopenedBytesMax(16 * OPEN_BYTES);
+        compression.reopenedBytesMax(16 * OPEN_BYTES, Long.MAX_VALUE);
         long attempted = compression.attemptedBytes();
         for (int second = 5; second <= 50; second += 5) {
             List.of("HINCRBY h# a 1", "LPUSH feed# ~", "LTRIM feed# 0 9", "SETBIT bits# 1 0", "BITOP OR union bits# bits1")
@@ -192,7 +192,7 @@ class CompressedValuesTest {
         long reopened = compression.reopenedBytes();
         repeat(500, "HSET new# b ~");
         assertThat(compression.reopenedBytes()).isEqualTo(reopened);
-        compression.reopenedBytesMax(OPEN_BYTES);
+        compression.reopenedBytesMax(OPEN_BYTES, Long.MAX_VALUE);
         compression.closeIdle(55_000, () -> false);
         assertThat(compression.reopenedBytes()).isBetween(OPEN_BYTES / 2L, (long) OPEN_BYTES);
         IntStream.range(56, 90).forEach(now -> compression.closeIdle(now * 1000L, () -> false));
@@ -202,7 +202,7 @@ class CompressedValuesTest {
     @Test
     void aReadOfBitsOpensItsStringButCompressesNoOther() {
         compression.openBytesMax(OPEN_BYTES);
-        compression.reopenedBytesMax(OPEN_BYTES);
+        compression.reopenedBytesMax(OPEN_BYTES, Long.MAX_VALUE);
         for (String request : List.of("GETBIT bits# 1", "BITCOUNT bits#", "BITPOS bits# 1", "BITFIELD_RO bits# GET u8 0")) {
             repeat(150, "SET bits# ~~~~~");
             IntStream.range(0, 40).forEach(now -> compression.closeIdle(now * 1000L, () -> false));

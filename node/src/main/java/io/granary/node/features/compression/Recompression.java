@@ -59,7 +59,9 @@ final class Recompression {
     }
 
     void tick() {
-        compression.reopenedBytesMax(!compression.isOn() || condition.loading() || isShortOfMemory() ? 0 : reopenedBytesMax());
+        // others may take the free memory before the next tick, so the reserve has to cover the growth until then
+        compression.reopenedBytesMax(!compression.isOn() || condition.loading() || isShortOfMemory() ? 0 : reopenedBytesMax(),
+                condition.budget().limit().keptBytes());
         if (!scheduled && (compression.isWalking() || compression.openBytes() > 0)) {
             run();
         }
@@ -68,8 +70,6 @@ final class Recompression {
     /** Open values count in their memory groups, which evict for them. */
     private long reopenedBytesMax() {
         long bytes = ReopenedBudget.bytes(compression.reopenedBytes(), keyspace.usedMemory(), memory.headroomBytes(), memory.canEvict());
-        // others may take the free memory before the next tick, so the reserve has to cover the growth until then
-        bytes = Math.min(bytes, compression.reopenedBytes() + condition.budget().limit().keptBytes());
         return memory.groups().figures().stream().mapToLong(GroupFigures::limitBytes).filter(limit -> limit > 0)
                 .map(limit -> limit / GROUP_DIVISOR).reduce(bytes, Math::min);
     }

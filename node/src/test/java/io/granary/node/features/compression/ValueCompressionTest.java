@@ -289,6 +289,12 @@ class ValueCompressionTest {
             fill(client, SESSIONS, FEW);
             train(client);
             IntStream.range(0, 300).forEach(i -> client.ask("SET", "large" + i, "x".repeat(60_000)));
+            // an overwritten value keeps its charge, but not its memory
+            for (int i = 0; i < 300; i++) {
+                client.ask("SETRANGE", "large" + i, "0", "y");
+                client.ask("SET", "large" + i, "x".repeat(60_000));
+                Thread.sleep(5);
+            }
             Thread.sleep(200);
             assertThat(client.askAll(List.of(request("CONFIG", "SET", "memory-limit", "16mb"),
                     request("EVAL", "for i = 0, 299 do redis.call('GETBIT', 'large' .. i, 0) end return 'read'", "0"),
