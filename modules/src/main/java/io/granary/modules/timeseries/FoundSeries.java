@@ -4,6 +4,7 @@ import io.granary.modules.timeseries.storage.FieldReader;
 import io.granary.modules.timeseries.storage.FieldWriter;
 import io.granary.modules.timeseries.storage.Gorilla;
 import io.granary.modules.timeseries.storage.Label;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.RowMemory;
 import java.util.Arrays;
 import java.util.List;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class FoundSeries implements Rows {
+
+    /** {@link FieldWriter} makes up to four copies of the streams, and the reply to the merging node is a further one. */
+    private static final int COPIES = 5;
 
     final String key;
     final List<Label> labels;
@@ -49,11 +53,13 @@ final class FoundSeries implements Rows {
                 int capacity = columns[i].words().length;
                 columns[i].write(rows.timestamp(), Double.doubleToLongBits(rows.value(i)));
                 if (columns[i].words().length > capacity) {
-                    // the words are copied twice below
+                    // the words are copied below, and so they are when they grow again
                     memory.take(3L * (columns[i].words().length - capacity) * Long.BYTES);
+                    HeapRoom.requireIfLong(2L * columns.length * columns[i].words().length * Long.BYTES);
                 }
             }
         }
+        HeapRoom.requireIfLong(COPIES * Arrays.stream(columns).mapToLong(column -> column.position() / Byte.SIZE).sum());
         FieldWriter out = new FieldWriter().text(key);
         Label.write(labels, out);
         out.number(written).number(columns.length);
