@@ -286,8 +286,8 @@ public final class StreamApplication implements AppliedStream {
 
     /** The slots that the primary has emptied with one request, or null for another request. */
     private @Nullable SlotSet trimmedSlots(@Nullable Command<NodeCall> command, Request request) {
-        boolean foreign = command == null || !command.hasBody() || command.name().equals("CLUSTER FLUSHSLOT")
-                || command.name().equals("TRIMSLOTS");
+        boolean foreign = command == null || !command.hasBody()
+                || (command.firstKey() <= 0 && (command.name().equals("CLUSTER FLUSHSLOT") || command.name().equals("TRIMSLOTS")));
         return foreign && keyspace.clustered() && follower.trimsSlots() && !caller.transaction().open()
                 ? SlotTrim.slots(request) : null;
     }

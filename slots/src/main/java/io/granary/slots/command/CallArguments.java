@@ -93,6 +93,11 @@ public abstract class CallArguments {
         return request.is(i, word);
     }
 
+    /** Whether an argument is this one character. */
+    public final boolean is(int i, char sign) {
+        return request.length(i) == 1 && request.at(i, 0) == sign;
+    }
+
     /** Argument {@code i} as a 64-bit integer. */
     public final long integerArg(int i) {
         return Arguments.integer(request, i);

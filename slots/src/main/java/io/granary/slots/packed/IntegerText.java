@@ -22,9 +22,11 @@ public final class IntegerText {
 
     /** Whether the bytes are the text of an integer. */
     public static boolean is(MemorySegment bytes, long offset, long length) {
-        if (length == 0 || length > BYTES_MAX) {
-            return false;
-        }
+        // short enough to be inlined, and it decides for most texts
+        return length != 0 && length <= BYTES_MAX && getByte(bytes, offset) <= '9' && isNumber(bytes, offset, length);
+    }
+
+    private static boolean isNumber(MemorySegment bytes, long offset, long length) {
         boolean negative = getByte(bytes, offset) == '-';
         long first = negative ? offset + 1 : offset;
         long end = offset + length;

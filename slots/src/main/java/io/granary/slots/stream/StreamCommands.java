@@ -90,7 +90,7 @@ public final class StreamCommands {
         Request request = call.request();
         TrimOptions options = TrimOptions.ofAdd(call);
         int idArg = options.idArg();
-        boolean generated = idArg < call.argc() && call.is(idArg, "*");
+        boolean generated = idArg < call.argc() && call.is(idArg, '*');
         StreamId withoutSequence = generated || idArg == call.argc() ? null : StreamId.parseWithoutSequence(request, idArg);
         StreamId given = generated || withoutSequence != null || idArg == call.argc()
                 ? null : StreamId.parseStrictly(request, idArg, 0);

@@ -68,7 +68,7 @@ final class TrimOptions {
         if (add && (limited || producerArg > 0)) {
             requireId();
         }
-        if (producerArg > 0 && at < call.argc() && !call.is(at, "*") && !call.settings().streamed()) {
+        if (producerArg > 0 && at < call.argc() && !call.is(at, '*') && !call.settings().streamed()) {
             throw Errors.err("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
         }
         if (limit > 0 && thresholdArg == 0) {
@@ -96,7 +96,7 @@ final class TrimOptions {
     /** Reads the option at {@link #at}, which then is its last argument. Returns false at the ID of XADD. */
     private boolean parseOption() {
         boolean more = at + 1 < call.argc();
-        if (add && call.is(at, "*")) {
+        if (add && call.is(at, '*')) {
             return false;
         }
         if (more && (call.is(at, "MAXLEN") || call.is(at, "MINID"))) {
@@ -150,7 +150,7 @@ final class TrimOptions {
 
     /** Refuses an invalid ID of XADD. Like Redis, this checks the ID before it complains about LIMIT or IDMP. */
     private void requireId() {
-        if (at < call.argc() && !call.is(at, "*") && StreamId.parseWithoutSequence(call.request(), at) == null) {
+        if (at < call.argc() && !call.is(at, '*') && StreamId.parseWithoutSequence(call.request(), at) == null) {
             StreamId.parseStrictly(call.request(), at, 0);
         }
     }
@@ -160,8 +160,8 @@ final class TrimOptions {
             throw TWO_STRATEGIES;
         }
         strategyArg = at++;
-        if (at + 1 < call.argc() && (call.is(at, "~") || call.is(at, "="))) {
-            approximate = call.is(at, "~");
+        if (at + 1 < call.argc() && (call.is(at, '~') || call.is(at, '='))) {
+            approximate = call.is(at, '~');
             at++;
         }
         if (byLength) {
