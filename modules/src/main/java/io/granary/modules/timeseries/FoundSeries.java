@@ -53,7 +53,7 @@ final class FoundSeries implements Rows {
                 int capacity = columns[i].words().length;
                 columns[i].write(rows.timestamp(), Double.doubleToLongBits(rows.value(i)));
                 if (columns[i].words().length > capacity) {
-                    // the words are copied below, and so they are when they grow again
+                    // the words are copied below, and the array may double again
                     memory.take(3L * (columns[i].words().length - capacity) * Long.BYTES);
                     HeapRoom.requireIfLong(2L * columns.length * columns[i].words().length * Long.BYTES);
                 }

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * microseconds after the last one is delayed. It leaves when this period is over, or when the event loop goes to sleep. The bytes wait in
  * the operating system and not in this process ({@code TCP_CORK}, see tcp(7)). So they are sent even if the process is killed meanwhile.
  *
- * <p>Nobody looks on a replica for a job that a worker has already taken. So a send with a pop is delayed even if the event loop is calm or
+ * <p>Clients do not read a job from a replica once a worker has taken it. So a send with a pop is delayed even if the event loop is calm or
  * goes to sleep, together with the other writes of its turn. The next send without a pop ends this exception.
  *
  * <p>Only connections of epoll support this; on others all bytes leave at once. Used on the event loop of the connection.
