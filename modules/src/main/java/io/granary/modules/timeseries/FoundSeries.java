@@ -4,79 +4,98 @@ import io.granary.modules.timeseries.storage.FieldReader;
 import io.granary.modules.timeseries.storage.FieldWriter;
 import io.granary.modules.timeseries.storage.Gorilla;
 import io.granary.modules.timeseries.storage.Label;
-import io.granary.slots.command.HeapRoom;
-import io.granary.slots.command.RowMemory;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a label query for one series, as nodes exchange it. Its rows are compressed, because the node that merges the results
- * keeps all of them on the Java heap.
+ * keeps all of them on the Java heap. It consists of pieces, so that no step copies a long series at once.
  *
  * <pre>
- * key | labels | rows | columns | for each column: its length, and a {@link Gorilla} stream that begins after a sample of zeros
+ * first piece    1 | key | labels | rows
+ * further piece  0 | rows
+ * rows           their number | columns | for each column: its length, and a {@link Gorilla} stream that begins after a sample of zeros
  * </pre>
  */
 final class FoundSeries implements Rows {
 
-    /** {@link FieldWriter} makes up to four copies of the streams, and the reply to the merging node is a further one. */
-    private static final int COPIES = 5;
+    /** A piece ends with the row that reaches this size. */
+    private static final long PIECE_BITS = 16 * 1024 * Byte.SIZE;
 
     final String key;
     final List<Label> labels;
 
-    private final Gorilla[] columns;
+    private final Iterator<byte[]> pieces;
+    private Gorilla[] columns = {};
     private long left;
 
-    FoundSeries(byte[] encoded) {
-        FieldReader in = new FieldReader(encoded);
+    FoundSeries(List<byte[]> result) {
+        pieces = result.iterator();
+        FieldReader in = afterFlag(pieces.next());
         key = in.text();
         labels = Label.read(in);
+        readRows(in);
+    }
+
+    static boolean isFirst(byte[] piece) {
+        return piece[0] == 1;
+    }
+
+    static String keyOf(List<byte[]> result) {
+        return afterFlag(result.getFirst()).text();
+    }
+
+    private static FieldReader afterFlag(byte[] piece) {
+        FieldReader in = new FieldReader(piece);
+        in.number();
+        return in;
+    }
+
+    private void readRows(FieldReader in) {
         left = in.number();
         columns = new Gorilla[in.count()];
         Arrays.setAll(columns, _ -> new Gorilla(in.words(in.count()), 0, 0, 0));
     }
 
-    static String keyOf(byte[] encoded) {
-        return new FieldReader(encoded).text();
-    }
-
     /** Encodes at most {@code count} rows. */
-    static byte[] encode(String key, List<Label> labels, @Nullable Rows rows, long count, RowMemory memory) {
-        Gorilla[] columns = new Gorilla[rows == null ? 0 : rows.columns()];
-        Arrays.setAll(columns, _ -> new Gorilla(new long[0], 0, 0, 0));
-        long before = memory.used();
-        long written = 0;
-        for (; rows != null && written < count && rows.next(); written++) {
-            for (int i = 0; i < columns.length; i++) {
-                int capacity = columns[i].words().length;
-                columns[i].write(rows.timestamp(), Double.doubleToLongBits(rows.value(i)));
-                if (columns[i].words().length > capacity) {
-                    // the words are copied below, and the array may double again
-                    memory.take(3L * (columns[i].words().length - capacity) * Long.BYTES);
-                    HeapRoom.requireIfLong(2L * columns.length * columns[i].words().length * Long.BYTES);
+    static void encode(String key, List<Label> labels, @Nullable Rows rows, long count, Consumer<byte[]> pieces) {
+        FieldWriter out = new FieldWriter().number(1).text(key);
+        Label.write(labels, out);
+        long left = count;
+        for (long bits = PIECE_BITS; bits >= PIECE_BITS; out = new FieldWriter().number(0)) {
+            Gorilla[] columns = new Gorilla[rows == null ? 0 : rows.columns()];
+            Arrays.setAll(columns, _ -> new Gorilla(new long[0], 0, 0, 0));
+            long written = 0;
+            for (bits = 0; bits < PIECE_BITS && written < left && rows != null && rows.next(); written++) {
+                bits = 0;
+                for (int i = 0; i < columns.length; i++) {
+                    columns[i].write(rows.timestamp(), Double.doubleToLongBits(rows.value(i)));
+                    bits += columns[i].position();
                 }
             }
+            left -= written;
+            out.number(written).number(columns.length);
+            for (Gorilla column : columns) {
+                int words = Gorilla.wordsOf(column.position());
+                out.number(words).words(column.words(), words);
+            }
+            pieces.accept(out.toBytes());
         }
-        HeapRoom.requireIfLong(COPIES * Arrays.stream(columns).mapToLong(column -> column.position() / Byte.SIZE).sum());
-        FieldWriter out = new FieldWriter().text(key);
-        Label.write(labels, out);
-        out.number(written).number(columns.length);
-        for (Gorilla column : columns) {
-            int words = Gorilla.wordsOf(column.position());
-            out.number(words).words(column.words(), words);
-        }
-        memory.give(memory.used() - before);
-        return out.toBytes();
     }
 
+    /** Before the first row is read. */
     boolean isEmpty() {
         return left == 0;
     }
 
     @Override
     public boolean next() {
+        if (left == 0 && pieces.hasNext()) {
+            readRows(afterFlag(pieces.next()));
+        }
         if (left == 0) {
             return false;
         }

@@ -101,7 +101,7 @@ public final class LabelQuery {
     }
 
     /**
-     * Passes on one result for each matching series of some slots. It locks each slot only for one block of samples at a time.
+     * Passes on the pieces of a result for each matching series of some slots. It locks each slot only for one block of samples at a time.
      *
      * @param mayReadAll whether the client may read all keys, so that a series that adds nothing to the reply can be left out
      * @param step runs between such steps, and may throw to end the search
@@ -113,7 +113,7 @@ public final class LabelQuery {
         }
     }
 
-    /** Writes the reply from the results of searches that together cover all slots. */
+    /** Writes the reply from the pieces of searches that together cover all slots. Those of each search must keep their order. */
     public void reply(ReplyWriter reply, List<byte[]> results, Predicate<String> readableKeys, RowMemory memory) {
         new LabelReply(this, reply).write(results, readableKeys, memory);
     }

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 final class LabelReply {
 
     /** About the heap for a result beside its bytes. */
-    private static final int RESULT_BYTES = 128;
+    private static final int RESULT_BYTES = 160;
 
     /** The heap for a decoded result, relative to the encoded one. */
     private static final int DECODED_FACTOR = 4;
@@ -33,10 +33,16 @@ final class LabelReply {
         this.reply = reply;
     }
 
-    void write(List<byte[]> results, Predicate<String> readableKeys, RowMemory memory) {
+    /** @param pieces those of each {@link FoundSeries} follow each other */
+    void write(List<byte[]> pieces, Predicate<String> readableKeys, RowMemory memory) {
         // A key that has moved during the query has two results, of which the later one is the newer one.
-        SortedMap<String, byte[]> byKey = new TreeMap<>();
-        for (byte[] result : results) {
+        SortedMap<String, List<byte[]>> byKey = new TreeMap<>();
+        for (int end = 0; end < pieces.size(); ) {
+            int first = end++;
+            while (end < pieces.size() && !FoundSeries.isFirst(pieces.get(end))) {
+                end++;
+            }
+            List<byte[]> result = pieces.subList(first, end);
             String key = FoundSeries.keyOf(result);
             memory.take((long) RESULT_BYTES + key.length());
             if (query.kind == LabelQuery.Kind.QUERYINDEX || readableKeys.test(key)) {
@@ -64,13 +70,13 @@ final class LabelReply {
         texts.forEach(text -> SeriesReply.bulk(reply, text));
     }
 
-    private void writeSeries(Collection<byte[]> results) {
+    private void writeSeries(Collection<List<byte[]>> results) {
         if (query.excludesEmpty) {
             results.removeIf(result -> new FoundSeries(result).isEmpty());
         }
         SeriesReply.pairs(reply, results.size());
         RangeQuery range = query.range;
-        for (byte[] result : results) {
+        for (List<byte[]> result : results) {
             FoundSeries series = new FoundSeries(result);
             SeriesReply.entry(reply, series.key, range != null && reply.resp3() ? 3 : 2);
             writeLabels(series.labels, series.labels);
@@ -107,10 +113,10 @@ final class LabelReply {
         }
     }
 
-    private void writeGroups(Collection<byte[]> results, RangeQuery range, LabelQuery.Grouping grouping, RowMemory memory) {
+    private void writeGroups(Collection<List<byte[]>> results, RangeQuery range, LabelQuery.Grouping grouping, RowMemory memory) {
         SortedMap<String, List<FoundSeries>> groups = new TreeMap<>();
-        for (byte[] result : results) {
-            memory.take(DECODED_FACTOR * (long) RESULT_BYTES + result.length);
+        for (List<byte[]> result : results) {
+            memory.take(DECODED_FACTOR * (long) RESULT_BYTES + result.stream().mapToInt(piece -> piece.length).max().orElseThrow());
             FoundSeries series = new FoundSeries(result);
             series.labels.stream().filter(label -> label.name().equals(grouping.label())).findFirst()
                     .ifPresent(label -> groups.computeIfAbsent(label.value(), _ -> new ArrayList<>()).add(series));

@@ -97,7 +97,7 @@ final class SeriesSearch {
             if (match != null && (query.kind != LabelQuery.Kind.QUERYLABELS || addsText(match))) {
                 long count = query.range == null ? 1 : query.range.count();
                 List<Label> labels = query.needsLabels() ? match.labels : List.of();
-                results.accept(FoundSeries.encode(match.key, labels, rows(key, match), count, memory));
+                FoundSeries.encode(match.key, labels, rows(key, match), count, results);
             }
         }
     }

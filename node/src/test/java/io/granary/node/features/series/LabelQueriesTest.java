@@ -34,6 +34,32 @@ class LabelQueriesTest {
 
     @Test
     @Tag("system")
+    void seriesOfSeveralPiecesArriveCompletelyFromEachShard() throws IOException {
+        List<String> keys = List.of("a", "b", "c", "d");
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); ClusterConnection<Integer> client = ClusterConnection.to(cluster);
+                Connection node = Connection.to(cluster.nodes().getFirst().port())) {
+            for (String key : keys) {
+                client.call(key, "EVAL", "for i = 1, 8000 do redis.call('TS.ADD', KEYS[1], i, math.sqrt(i), 'LABELS', 'kind', 'cpu') end",
+                        "1", key);
+            }
+            List<Frame> samples = client.call("a", "TS.RANGE", "a", "-", "+").items();
+            List<String> expected = samples.stream().map(LabelQueriesTest::sample).toList();
+            assertThat(expected).hasSize(8000);
+            List<Frame> series = ask(node, "TS.MRANGE - + FILTER kind=cpu").items();
+            assertThat(series).map(each -> each.items().getFirst().text()).isEqualTo(keys);
+            for (List<Frame> reply : List.of(series, ask(node, "TS.MRANGE - + FILTER kind=cpu GROUPBY kind REDUCE max").items())) {
+                assertThat(reply).isNotEmpty()
+                        .allSatisfy(each -> assertThat(each.items().getLast().items()).map(LabelQueriesTest::sample).isEqualTo(expected));
+            }
+        }
+    }
+
+    private static String sample(Frame pair) {
+        return pair.items().getFirst() + " " + pair.items().getLast().text();
+    }
+
+    @Test
+    @Tag("system")
     void eachNodeOfANewClusterFindsAllSeriesOfTheSelectedDatabase() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-databases", "2");
                 ClusterConnection<Integer> client = ClusterConnection.to(cluster)) {
