@@ -3,19 +3,16 @@ package io.granary.slots.command;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongToIntFunction;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the few items among thousands that may match a name: the patterns for a channel, or the prefixes for a key. Any thread may use
- * it. It takes no other lock than its own.
+ * Finds the few items among thousands that may match a name: the patterns for a channel, or the prefixes for a key. It is immutable.
  *
  * <p>An item has literals: bytes that each matching name contains. The index files the item under one piece of a literal, of at most
  * seven bytes. It chooses the piece with the fewest items, which is the one that tells the item from the others: {@code 4711} in
@@ -29,40 +26,18 @@ public final class LiteralIndex<T> {
     private static final int LENGTH_SHIFT = PIECE_BYTES_MAX * Byte.SIZE;
     private static final long EMPTY_PIECE = 0;
 
-    /** Guarded by this. */
-    private final Map<T, Long> pieces = new LinkedHashMap<>();
-    private final Map<Long, List<T>> byPiece = new ConcurrentHashMap<>();
-    /** The number of items for each length of a piece. */
-    private final int[] counts = new int[PIECE_BYTES_MAX + 1];
-    /** Has a bit for each length with items. */
-    private volatile int lengths;
-    private volatile int size;
-    /** All items, or null if they have changed since a look-up has needed them. */
-    private volatile @Nullable List<T> all;
+    private final List<T> all;
+    private final Map<Long, List<T>> byPiece = new HashMap<>();
+    /** Has a bit for each length of a piece with items. */
+    private final int lengths;
 
-    /** Adds an item that is not in the index. */
-    public synchronized void add(T item, List<byte[]> literals) {
-        long piece = rarestPiece(literals, each -> filedUnder(each).size());
-        pieces.put(item, piece);
-        byPiece.put(piece, Stream.concat(filedUnder(piece).stream(), Stream.of(item)).toList());
-        count(piece, 1);
-    }
-
-    public synchronized void remove(T item) {
-        Long piece = pieces.remove(item);
-        if (piece != null) {
-            byPiece.computeIfPresent(piece, (_, items) -> items.size() == 1 ? null
-                    : items.stream().filter(each -> !each.equals(item)).toList());
-            count(piece, -1);
+    public LiteralIndex(List<T> items, Function<T, List<byte[]>> literals) {
+        all = List.copyOf(items);
+        for (T item : all) {
+            long piece = rarestPiece(literals.apply(item), each -> filedUnder(each).size());
+            byPiece.computeIfAbsent(piece, _ -> new ArrayList<>(1)).add(item);
         }
-    }
-
-    private void count(long piece, int more) {
-        int length = length(piece);
-        counts[length] += more;
-        lengths = counts[length] > 0 ? lengths | 1 << length : lengths & ~(1 << length);
-        size = pieces.size();
-        all = null;
+        lengths = byPiece.keySet().stream().mapToInt(piece -> 1 << length(piece)).reduce(0, (a, b) -> a | b);
     }
 
     /** The piece with the fewest items. Of several, it takes the last one, because names tend to differ at their ends. */
@@ -101,28 +76,17 @@ public final class LiteralIndex<T> {
 
     /** As the other method, for a name outside of the heap. */
     public List<T> candidates(MemorySegment name, long offset, int length) {
-        return areFewFor(length) ? all() : lookUp(name.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE));
+        return areFewFor(length) ? all : lookUp(name.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE));
     }
 
     /** Each item that may match a name, once. The caller has to check them. */
     public List<T> candidates(byte[] name) {
-        return areFewFor(name.length) ? all() : lookUp(name);
+        return areFewFor(name.length) ? all : lookUp(name);
     }
 
     /** Whether it costs less to try all items than to ask for all pieces of a name. */
     private boolean areFewFor(int nameBytes) {
-        return size <= nameBytes;
-    }
-
-    private List<T> all() {
-        List<T> known = all;
-        return known != null ? known : listAll();
-    }
-
-    private synchronized List<T> listAll() {
-        List<T> listed = List.copyOf(pieces.keySet());
-        all = listed;
-        return listed;
+        return all.size() <= nameBytes;
     }
 
     private List<T> lookUp(byte[] name) {

@@ -15,12 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The index finds each pattern that matches, and few others. */
 class LiteralIndexTest {
 
-    private final LiteralIndex<Glob> index = new LiteralIndex<>();
-
-    private Glob add(String pattern) {
-        Glob glob = Glob.of(pattern, false);
-        index.add(glob, glob.literals());
-        return glob;
+    private static List<Glob> candidates(List<Glob> patterns, String name) {
+        return new LiteralIndex<>(patterns, Glob::literals).candidates(name.getBytes(ISO_8859_1));
     }
 
     @ParameterizedTest
@@ -33,9 +29,9 @@ class LiteralIndexTest {
     void aNameHasFewCandidatesAmongThousandsOfSimilarPatterns(String form, String name) {
         List<Glob> patterns = new ArrayList<>();
         for (int i = 0; i < 4_000; i++) {
-            patterns.add(add(form.replace("%d", Integer.toString(i))));
+            patterns.add(Glob.of(form.replace("%d", Integer.toString(i)), false));
         }
-        assertThat(index.candidates(name.getBytes(ISO_8859_1))).contains(patterns.get(2711)).hasSizeLessThan(12);
+        assertThat(candidates(patterns, name)).contains(patterns.get(2711)).hasSizeLessThan(12);
     }
 
     @Test
@@ -50,13 +46,13 @@ class LiteralIndexTest {
         for (int step = 0; step < 6_000; step++) {
             // the number of patterns rises to some hundred and falls to none, three times
             if (step % 2_000 < 1_000 ? random.nextInt(4) > 0 : patterns.isEmpty()) {
-                patterns.add(add(text(random, "aaaaab\u00ff***?[]^-\\")));
+                patterns.add(Glob.of(text(random, "aaaaab\u00ff***?[]^-\\"), false));
             } else if (!patterns.isEmpty()) {
-                index.remove(patterns.remove(random.nextInt(patterns.size())));
+                patterns.remove(random.nextInt(patterns.size()));
             }
             String name = text(random, "aaaaaaaaab\u00ff*[]-\\");
             List<Glob> matching = patterns.stream().filter(pattern -> pattern.matches(name)).toList();
-            Collection<Glob> candidates = index.candidates(name.getBytes(ISO_8859_1));
+            Collection<Glob> candidates = candidates(patterns, name);
             assertThat(candidates.stream().filter(pattern -> pattern.matches(name))).containsExactlyInAnyOrderElementsOf(matching);
             matches += matching.size();
         }

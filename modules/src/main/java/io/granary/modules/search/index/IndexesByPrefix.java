@@ -47,10 +47,9 @@ final class IndexesByPrefix {
 
     private LiteralIndex<Prefix> prefixes() {
         if (prefixes == null) {
-            LiteralIndex<Prefix> all = new LiteralIndex<>();
-            indexes.forEach((name, index) -> index.definition().prefixes().stream().distinct()
-                    .forEach(text -> all.add(new Prefix(name, text), List.of(text.getBytes(StandardCharsets.ISO_8859_1)))));
-            prefixes = all;
+            prefixes = new LiteralIndex<>(indexes.entrySet().stream().flatMap(index -> index.getValue().definition().prefixes().stream()
+                    .distinct().map(text -> new Prefix(index.getKey(), text))).toList(),
+                    prefix -> List.of(prefix.text.getBytes(StandardCharsets.ISO_8859_1)));
         }
         return prefixes;
     }

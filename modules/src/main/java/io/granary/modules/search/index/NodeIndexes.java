@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.StoreVisitor;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +63,7 @@ public final class NodeIndexes implements AutoCloseable {
     /** What writers have changed since the latest search. From any thread. */
     private static final class Notes implements KeyEventListener {
 
-        private volatile LiteralIndex<MemorySegment> prefixes = new LiteralIndex<>();
+        private volatile LiteralIndex<MemorySegment> prefixes = indexOf(Stream.empty());
         private SequencedSet<String> changed = new LinkedHashSet<>();
         private long bytes;
         private BitSet emptied = new BitSet();
@@ -194,6 +196,11 @@ public final class NodeIndexes implements AutoCloseable {
 
     // -- definitions
 
+    private static LiteralIndex<MemorySegment> indexOf(Stream<String> prefixes) {
+        return new LiteralIndex<>(prefixes.distinct().map(text -> MemorySegment.ofArray(text.getBytes(StandardCharsets.ISO_8859_1)))
+                .toList(), prefix -> List.of(prefix.toArray(ValueLayout.JAVA_BYTE)));
+    }
+
     /**
      * Sets which indexes there are. Writers note the keys of a new index from now on, and {@link #takeNotes} makes it. From any thread, but
      * from one at a time.
@@ -202,10 +209,7 @@ public final class NodeIndexes implements AutoCloseable {
      */
     public void define(Catalog latest, List<String> created) {
         Catalog before = defined;
-        LiteralIndex<MemorySegment> prefixes = new LiteralIndex<>();
-        latest.indexes().values().stream().flatMap(definition -> definition.prefixes().stream()).distinct()
-                .map(prefix -> prefix.getBytes(StandardCharsets.ISO_8859_1))
-                .forEach(prefix -> prefixes.add(MemorySegment.ofArray(prefix), List.of(prefix)));
+        LiteralIndex<MemorySegment> prefixes = indexOf(latest.indexes().values().stream().flatMap(index -> index.prefixes().stream()));
         // A note must not be taken without its index, and the index must not read the keys before writers note their changes.
         synchronized (notes) {
             notes.prefixes = prefixes;
