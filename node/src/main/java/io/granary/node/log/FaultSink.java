@@ -9,21 +9,6 @@ import org.jspecify.annotations.Nullable;
 record FaultSink(String node) implements LogSink {
 
     @Override
-    public boolean takes(LogLevel level) {
-        return false;
-    }
-
-    @Override
-    public void threshold(String loglevel) {
-        // Faults are printed at every level.
-    }
-
-    @Override
-    public void role(char role) {
-        // No line shows it.
-    }
-
-    @Override
     public void write(LogLevel level, String message, @Nullable Throwable cause) {
         if (cause != null) {
             System.err.println(node + ": " + message);

@@ -2,41 +2,22 @@ package io.granary.node.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link NodeLog} gives its messages to. */
+/** What a {@link NodeLog} gives its messages to. The defaults are those of a sink without levels. */
 interface LogSink {
 
     /** Drops all messages. */
-    LogSink SILENT = new LogSink() {
-
-        @Override
-        public boolean takes(LogLevel level) {
-            return false;
-        }
-
-        @Override
-        public void threshold(String loglevel) {
-            // There is nothing to choose from.
-        }
-
-        @Override
-        public void role(char role) {
-            // No line shows it.
-        }
-
-        @Override
-        public void write(LogLevel level, String message, @Nullable Throwable cause) {
-            // Dropped.
-        }
-    };
+    LogSink SILENT = (_, _, _) -> { };
 
     /** Whether messages of this level are written. */
-    boolean takes(LogLevel level);
+    default boolean takes(LogLevel level) {
+        return false;
+    }
 
     /** Writes messages from this value of {@code loglevel} on. */
-    void threshold(String loglevel);
+    default void threshold(String loglevel) {}
 
     /** Shows in every line what the node is: M for a primary, S for a replica. */
-    void role(char role);
+    default void role(char role) {}
 
     /** Writes a message if its level is taken; {@code cause} may be null. */
     void write(LogLevel level, String message, @Nullable Throwable cause);
