@@ -87,6 +87,11 @@ public record NodeView(
         return flags.contains(flag);
     }
 
+    /** Whether the node is flagged as PFAIL or FAIL. */
+    public boolean isUnreachable() {
+        return is(NodeFlag.PFAIL) || is(NodeFlag.FAIL);
+    }
+
     public boolean isPrimary() {
         return flags.contains(NodeFlag.PRIMARY);
     }

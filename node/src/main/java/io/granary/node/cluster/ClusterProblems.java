@@ -59,7 +59,7 @@ public final class ClusterProblems implements ProblemSource {
             otherSlots(report, view);
         }
         for (NodeView node : view.nodes()) {
-            if (isUnreachable(node)) {
+            if (node.isUnreachable()) {
                 report.add(Problem.of(ProblemCode.NODE_UNREACHABLE, Effect.AT_RISK, "gets no answer from " + node.address() + " on the bus")
                         .with(addresses(Stream.of(node))).fact("id", node.id().hex()));
             }
@@ -109,7 +109,7 @@ public final class ClusterProblems implements ProblemSource {
         Electorate<NodeId> lost = voters.electorates().stream().filter(each -> !each.isMajority(view::reaches)).findFirst().orElse(null);
         if (lost != null) {
             List<String> unreachable = addresses(view.nodes().stream()
-                    .filter(node -> isUnreachable(node) && lost.members().contains(node.id())));
+                    .filter(node -> node.isUnreachable() && lost.members().contains(node.id())));
             // a primary that waits for its replica counts as failed, but still renews the leases of the others
             report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(lease.leads() && !lease.isMissed()),
                     "serves no client, because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
@@ -122,7 +122,7 @@ public final class ClusterProblems implements ProblemSource {
                     "serves no client before a majority of the " + noun + " has confirmed its slots"));
         } else if (view.ok() && lease.leads() && (diagnostics.contested() || lease.isMissed())) {
             // the contest is resolved when the other nodes of the shard report that they have not won
-            Stream<NodeView> awaited = view.nodes().stream().filter(node -> isUnreachable(node)
+            Stream<NodeView> awaited = view.nodes().stream().filter(node -> node.isUnreachable()
                     && (voters.ids().contains(node.id()) || (diagnostics.contested() && node.shard().equals(view.myself().shard()))));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
                     "confirms no write, because " + (diagnostics.contested() ? "a replica has received votes, and may have replaced it"
@@ -131,7 +131,7 @@ public final class ClusterProblems implements ProblemSource {
     }
 
     private Problem awaiting(List<NodeView> awaited) {
-        List<String> absent = addresses(awaited.stream().filter(node -> isUnreachable(node) || !node.linked()));
+        List<String> absent = addresses(awaited.stream().filter(node -> node.isUnreachable() || !node.linked()));
         String cause = "has restarted, and waits for "
                 + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
                 + ", which may have more data";
@@ -217,10 +217,6 @@ public final class ClusterProblems implements ProblemSource {
         byPeer.forEach((peer, slots) -> report.add(Problem.of(ProblemCode.SLOT_OPEN, Effect.AT_RISK,
                 verb + " " + counted(slots) + " " + direction + " " + peer + " key by key").in(slots).with(List.of(peer))
                 .fact("direction", direction)));
-    }
-
-    private static boolean isUnreachable(NodeView node) {
-        return node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL);
     }
 
     private static Stream<NodeView> known(ClusterView view, Stream<NodeId> ids) {

@@ -84,7 +84,7 @@ public final class EmbeddedNode {
     boolean isContentWith(int nodes) {
         ClusterView view = view();
         return view.ok() && isInSync() && running().hasArrived() && view.nodes().size() == nodes && view.nodes().stream()
-                .noneMatch(each -> each.is(NodeFlag.HANDSHAKE) || each.is(NodeFlag.PFAIL) || each.is(NodeFlag.FAIL));
+                .noneMatch(each -> each.is(NodeFlag.HANDSHAKE) || each.isUnreachable());
     }
 
     /** Whether the node is a primary, or a replica that is in sync with its primary. */

@@ -163,7 +163,7 @@ public final class Shards {
     /** The error after the timeout. It is CLUSTERDOWN only if a node has failed: clients repeat a search that gets this error. */
     private CommandException unanswered(ClusterView now, SlotSet missing, long timeoutMs, ShardQuestion question) {
         boolean failed = owners(now).entrySet().stream()
-                .anyMatch(owner -> hasFailed(owner.getKey()) && !owner.getValue().and(missing).isEmpty());
+                .anyMatch(owner -> owner.getKey().isUnreachable() && !owner.getValue().and(missing).isEmpty());
         return new CommandException((failed ? UNSERVED : TIMED_OUT) + ": no node has answered for the slots " + missing
                 + " within " + timeoutMs + " ms" + question.reason());
     }
@@ -318,7 +318,7 @@ public final class Shards {
                 }
                 ClusterView now = view.get();
                 NodeView present = now == null ? null : now.node(asked.node.id());
-                if (present == null || hasFailed(present)) {
+                if (present == null || present.isUnreachable()) {
                     return null;
                 }
             } while (!isOver(question));
@@ -330,18 +330,14 @@ public final class Shards {
         return null;
     }
 
-    private static boolean hasFailed(NodeView node) {
-        return node.is(NodeFlag.FAIL) || node.is(NodeFlag.PFAIL);
-    }
-
     /** The node that is asked for the slots of a primary. The first round asks the primary, and later rounds its replicas in turn. */
     private static NodeView serving(ClusterView now, NodeView primary, int round) {
-        if (round == 0 && !hasFailed(primary)) {
+        if (round == 0 && !primary.isUnreachable()) {
             return primary;
         }
         // a primary that is only slow, or has handed over slots, has its turn again
         List<NodeView> alive = Stream.concat(Stream.of(primary), now.replicasOf(primary.id()).stream())
-                .filter(node -> !hasFailed(node)).toList();
+                .filter(node -> !node.isUnreachable()).toList();
         return alive.isEmpty() ? primary : alive.get(round % alive.size());
     }
 

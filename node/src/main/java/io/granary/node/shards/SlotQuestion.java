@@ -1,10 +1,7 @@
 package io.granary.node.shards;
 
-import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
-import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * The slots that a request between nodes concerns.
@@ -23,23 +20,11 @@ public record SlotQuestion(SlotSet slots, boolean imported) {
 
     /** Reads the text of {@link SlotSet#toString}. */
     static SlotSet slots(String text) {
-        return text.isEmpty() ? SlotSet.EMPTY : SlotSet.of(List.of(text.split(" ")).stream().flatMapToInt(range -> {
-            int dash = range.indexOf('-');
-            int first = slot(dash < 0 ? range : range.substring(0, dash));
-            return IntStream.rangeClosed(first, dash < 0 ? first : slot(range.substring(dash + 1)));
-        }));
-    }
-
-    private static int slot(String digits) {
         try {
-            int slot = Integer.parseInt(digits);
-            if (Slot.isValid(slot)) {
-                return slot;
-            }
-        } catch (NumberFormatException _) {
-            // refused below
+            return text.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(text);
+        } catch (IllegalArgumentException _) {
+            throw new CommandException("ERR Invalid slot");
         }
-        throw new CommandException("ERR Invalid slot");
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.granary.node.standalone;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.system.Clock;
@@ -59,7 +58,7 @@ public final class PassedClients {
 
     /** A primary that answers again keeps the flag FAIL for a while. */
     private static boolean isSilent(@Nullable NodeView node) {
-        return node == null || ((node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL)) && node.pingSentMs() != 0);
+        return node == null || (node.isUnreachable() && node.pingSentMs() != 0);
     }
 
     private void close(Predicate<NodeId> gone, long ageMsLeast) {

@@ -1,7 +1,6 @@
 package io.granary.node.features.balance;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
@@ -186,7 +185,7 @@ public final class LoadBalancer implements NodeFeature {
     /** Why no slot may move now; empty if slots may move. */
     private static String reasonToWait(ClusterView now) {
         for (NodeView node : now.nodes()) {
-            if (node.is(NodeFlag.FAIL) || node.is(NodeFlag.PFAIL)) {
+            if (node.isUnreachable()) {
                 return node.address() + " is down";
             }
         }

@@ -82,8 +82,8 @@ final class Announcements {
         if (old == null || !old.hasAddressesOf(other)) {
             return ifNew;
         }
-        boolean silent = Outlook.isSilent(other.node());
-        return silent == Outlook.isSilent(old.node()) ? null : silent ? "+sdown" : "-sdown";
+        boolean silent = other.node().isUnreachable();
+        return silent == old.node().isUnreachable() ? null : silent ? "+sdown" : "-sdown";
     }
 
     private static List<Event> ofServer(String name, Server old, Server present, Outlook now, Function<Place, String> address) {
@@ -94,7 +94,7 @@ final class Announcements {
         }
         List<Event> events = new ArrayList<>();
         NodeView former = now.view().node(old.place().node().id());
-        if (former != null && Outlook.isSilent(former)) {
+        if (former != null && former.isUnreachable()) {
             // the failure and the election may both lie between two polls
             Server last = new Server(old.place(), true, old.failed() || former.is(NodeFlag.FAIL));
             events.addAll(ofHealth("master " + name + " " + from, old, last, now));

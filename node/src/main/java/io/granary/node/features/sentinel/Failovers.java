@@ -105,7 +105,7 @@ final class Failovers {
 
     /** Empty if the owner does not tell them. */
     private List<Frame> problems(NodeView owner) {
-        if (Outlook.isSilent(owner)) {
+        if (owner.isUnreachable()) {
             return List.of();
         }
         try (NodeConnection connection = nodes.open(owner)) {

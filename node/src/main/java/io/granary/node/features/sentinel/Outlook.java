@@ -51,21 +51,17 @@ record Outlook(
 
     /** Whether a replica of an owner answers, and would ask for votes. No replica is in sync with an owner that has just failed. */
     boolean hasCandidate(NodeView owner) {
-        return view.replicasOf(owner.id()).stream().anyMatch(replica -> !isSilent(replica) && !replica.is(NodeFlag.NOFAILOVER)
-                && (isSilent(owner) || !unsynced.contains(replica.id())));
+        return view.replicasOf(owner.id()).stream().anyMatch(replica -> !replica.isUnreachable() && !replica.is(NodeFlag.NOFAILOVER)
+                && (owner.isUnreachable() || !unsynced.contains(replica.id())));
     }
 
     /** Sentinel's {@code s_down}. No owner serves without a quorum. */
     boolean isDown(Place server) {
-        return isSilent(server.node()) || !hasQuorum();
+        return server.node().isUnreachable() || !hasQuorum();
     }
 
     /** Sentinel's {@code o_down}. */
     static boolean hasFailed(Place server) {
         return server.node().is(NodeFlag.FAIL);
-    }
-
-    static boolean isSilent(NodeView node) {
-        return node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL);
     }
 }

@@ -119,12 +119,12 @@ final class SentinelReplies {
 
     /** ioredis skips only a Sentinel that is {@code disconnected}, and some versions of redis-client only such a replica. */
     private static String flags(Place place, String role) {
-        return Outlook.isSilent(place.node()) ? "s_down," + role + ",disconnected" : role;
+        return place.node().isUnreachable() ? "s_down," + role + ",disconnected" : role;
     }
 
     /** The voters of the cluster count, whether they answer as Sentinels or not. */
     private static void checkQuorum(NodeView owner, Outlook now, ReplyWriter reply) {
-        String usable = (1 + now.sentinels().stream().filter(other -> !Outlook.isSilent(other.node())).count()) + " usable Sentinels. ";
+        String usable = (1 + now.sentinels().stream().filter(other -> !other.node().isUnreachable()).count()) + " usable Sentinels. ";
         if (!now.hasQuorumWithout(owner)) {
             reply.error("NOQUORUM " + usable + "Not enough available Sentinels to reach the specified quorum for this master."
                     + " Not enough available Sentinels to reach the majority and authorize a failover");

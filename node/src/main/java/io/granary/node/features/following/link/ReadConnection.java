@@ -1,5 +1,7 @@
 package io.granary.node.features.following.link;
 
+import static io.granary.node.config.Latin1.bytes;
+
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
@@ -10,7 +12,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,10 +32,6 @@ final class ReadConnection implements AutoCloseable {
     /** @param connection is logged in and has begun a copy */
     ReadConnection(ByteConnection connection) {
         this.connection = connection;
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     private void send(int slot, int database, byte[][]... requests) throws IOException {

@@ -1,12 +1,14 @@
 package io.granary.node.features.following.link;
 
+import static io.granary.node.config.Latin1.bytes;
+
+import io.granary.node.config.Latin1;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.resp.Frame;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -195,13 +197,9 @@ public final class RunnerStore implements AutoCloseable {
         run("HSET", IntStream.range(0, FIELDS.size()).boxed().flatMap(i -> Stream.of(name + FIELDS.get(i), values.get(i))).toList());
     }
 
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
-    }
-
     /** Runs a command on the key. */
     private Frame run(String name, List<String> arguments) throws IOException {
-        byte[][] command = Stream.concat(Stream.of(bytes(name), key), arguments.stream().map(RunnerStore::bytes)).toArray(byte[][]::new);
+        byte[][] command = Stream.concat(Stream.of(bytes(name), key), arguments.stream().map(Latin1::bytes)).toArray(byte[][]::new);
         Frame[] reply = new Frame[1];
         boolean ran = commands.inSlot(slot, () -> reply[0] = commands.run(command));
         if (!ran) {
