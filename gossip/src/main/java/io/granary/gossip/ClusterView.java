@@ -251,7 +251,7 @@ public final class ClusterView {
     /** Whether a node is known, and neither PFAIL nor FAIL. */
     public boolean reaches(NodeId id) {
         NodeView node = node(id);
-        return node != null && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL);
+        return node != null && !node.isUnreachable();
     }
 
     public List<LinkView> links() {

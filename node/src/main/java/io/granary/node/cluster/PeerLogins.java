@@ -170,7 +170,7 @@ public final class PeerLogins implements ProblemSource {
         }
         NodeId shard = primaryOf(view.myself());
         List<NodeView> others = view.nodes().stream().filter(node -> node != view.myself() && node.linked()
-                && !node.is(NodeFlag.HANDSHAKE) && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)).toList();
+                && !node.is(NodeFlag.HANDSHAKE) && !node.isUnreachable()).toList();
         Stream<NodeView> ofShard = others.stream().filter(node -> primaryOf(node).equals(shard));
         List<NodeView> primaries = others.stream().filter(node -> node.isPrimary() && !node.id().equals(shard)).toList();
         int servers = standalonePorts.getAsInt();

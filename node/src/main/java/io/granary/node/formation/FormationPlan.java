@@ -272,7 +272,7 @@ final class FormationPlan {
 
     private static boolean canBeFollowed(NodeView node, ClusterView view) {
         return node != view.myself() && node.isPrimary() && !view.ownedBy(node).isEmpty()
-                && !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.HANDSHAKE);
+                && !node.isUnreachable() && !node.is(NodeFlag.HANDSHAKE);
     }
 
     /**
@@ -281,7 +281,7 @@ final class FormationPlan {
      */
     private static int replicas(NodeView primary, ClusterView view, List<SeedReport> reports) {
         long known = view.replicasOf(primary.id()).stream()
-                .filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.PFAIL)).count();
+                .filter(node -> !node.isUnreachable()).count();
         long told = answers(reports).stream()
                 .mapToLong(seed -> seed.members().stream()
                         .filter(member -> member.primary().equals(primary.id().hex()) && !member.failing()).count())

@@ -1,6 +1,5 @@
 package io.granary.node.keymigration;
 
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
@@ -101,7 +100,7 @@ final class KeyMigration {
     private int replicasOfTarget() throws TransferException {
         NodeView node = TargetFacts.member(services, transfer, target);
         return node == null ? 0 : (int) services.view().get().replicasOf(node.id()).stream()
-                .filter(each -> !each.is(NodeFlag.FAIL) && !each.is(NodeFlag.PFAIL) && each.offset() > 0).count();
+                .filter(each -> !each.isUnreachable() && each.offset() > 0).count();
     }
 
     void run() throws TransferException {

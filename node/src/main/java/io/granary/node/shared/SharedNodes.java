@@ -207,7 +207,7 @@ final class SharedNodes {
         Map<String, String> failures = new TreeMap<>();
         attempts.forEach((id, attempt) -> {
             NodeView node = attempt.failures < FAILURES_LOGGED ? null : cluster.view().node(id);
-            if (node != null && node.linked() && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
+            if (node != null && node.linked() && !node.isUnreachable()
                     && (isUnproven(id) || !sharing.document().version().equals(versions.get(id)))) {
                 failures.put(node.address(), attempt.failure);
             }
@@ -218,7 +218,7 @@ final class SharedNodes {
     /** The nodes that answer on the bus, but name no document. Other servers never do. */
     List<NodeView> withoutDocument() {
         Map<NodeId, String> latest = versions;
-        return others().stream().filter(node -> node.pongReceivedMs() != 0 && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
+        return others().stream().filter(node -> node.pongReceivedMs() != 0 && !node.isUnreachable()
                 && latest.getOrDefault(node.id(), "").isEmpty()).toList();
     }
 

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.function.LongToIntFunction;
 
 /**
- * Finds the few items among thousands that may match a name: the patterns for a channel, or the prefixes for a key. It is immutable.
+ * Finds the few items among thousands that may match a name, such as the prefixes for a key. It is immutable.
  *
  * <p>An item has literals: bytes that each matching name contains. The index files the item under one piece of a literal, of at most
  * seven bytes. It chooses the piece with the fewest items, which is the one that tells the item from the others: {@code 4711} in

@@ -203,7 +203,7 @@ final class SiteSwitch {
     }
 
     private static boolean isReachable(NodeView node) {
-        return node.is(NodeFlag.MYSELF) || (node.linked() && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL));
+        return node.is(NodeFlag.MYSELF) || (node.linked() && !node.isUnreachable());
     }
 
     private void awaitLinks(List<SwitchReport> reports, long timeoutMs) throws IOException {
