@@ -32,4 +32,23 @@ class EventsWithoutMemoryTest {
             assertThat(events).doesNotContain("del");
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HSETNX k f", "HSETEX k FNX FIELDS 1 f", "HSETEX k KEEPTTL FIELDS 1 f"})
+    void aHashWhoseLastFieldHasExpiredIsRemovedWithAnEvent(String request) {
+        try (InProcess server = WithModules.server(false, 0)) {
+            server.ask("HSETEX k PX 10 FIELDS 1 f old");
+            server.advance(20);
+            List<String> events = new ArrayList<>();
+            server.keyspace().events().add((_, _, _, _, event) -> events.add(event));
+            Heap heap = server.keyspace().store(0, 0).heap();
+            List<Long> ballast = Ballast.takeAll(heap);
+            assertThat(server.ask(request + " " + "v".repeat(5000)).text()).startsWith("OOM");
+            ballast.forEach(heap::free);
+
+            assertThat(server.ask("HGETALL k").items()).isEmpty();
+            assertThat(server.ask("EXISTS k").text()).isEqualTo("0");
+            assertThat(events).containsOnlyOnce("del");
+        }
+    }
 }

@@ -191,18 +191,16 @@ public final class FieldOptionCommands {
                 set(call, hash, option, fields.field(done));
             }
         } finally {
-            reportSet(call, hash, option, fields.first(done));
+            if (done == 0) {
+                hash.removeIfLeftEmpty(call, found == null);
+            } else {
+                reportSet(call, hash, option, fields.first(done));
+            }
         }
         call.reply().integer(1);
     }
 
     private static void reportSet(SlotCall call, HashValue hash, FieldExpiryOption option, FieldArguments fields) {
-        if (fields.count() == 0) {
-            if (hash.size() == 0) {
-                call.store().remove(hash.record(), call.hash(1));
-            }
-            return;
-        }
         note(call, fields);
         call.alsoChanged(call.store(), 1, "hset");
         if (option.hasTime()) {

@@ -138,6 +138,7 @@ public final class HashCommands {
 
     private static void hsetnx(SlotCall call) {
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
+        boolean created = hash.size() == 0;
         if (LiveFields.findToSet(call, hash, 2)) {
             call.reply().integer(0);
             return;
@@ -146,9 +147,7 @@ public final class HashCommands {
         try {
             put(call, hash, 2, 3, HashValue.NO_EXPIRY);
         } catch (MemoryExhaustedException full) {
-            if (hash.size() == 0) {
-                call.store().remove(hash.record(), call.hash(1));
-            }
+            hash.removeIfLeftEmpty(call, created);
             throw full;
         }
         call.field(2);

@@ -13,7 +13,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExtendedDouble;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.PackedElement;
@@ -62,18 +61,13 @@ public final class HashNumberCommands {
         call.reply().integer(sum);
     }
 
-    /** @param created whether the command has created the key. Then no client has seen it, and its removal has no event */
     private static void put(SlotCall call, HashValue hash, boolean created, MemorySegment text, int length, long expiryMs) {
         Request request = call.request();
         hash.expect(1, Math.max(length, request.length(2)), call.settings().limits());
         try {
             hash.put(request.bytes(), request.offset(2), request.length(2), text, 0, length, expiryMs, call.settings().limits());
         } catch (MemoryExhaustedException full) {
-            if (created) {
-                call.store().remove(hash.record(), call.hash(1));
-            } else {
-                MemberFamily.removeIfEmpty(call, 1, hash);
-            }
+            hash.removeIfLeftEmpty(call, created);
             throw full;
         }
     }

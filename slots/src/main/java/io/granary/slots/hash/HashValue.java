@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.members.MemberFamily;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.FieldEntry;
@@ -60,6 +61,19 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
         }
         long record = call.putEmptyListpack(keyArg, ValueType.HASH);
         return new HashValue(call.store(), record, call.hash(keyArg), call.trees());
+    }
+
+    /**
+     * Removes the first key if a command that has set no field leaves it empty.
+     *
+     * @param created whether the command has created the key. Then no client has seen it, and its removal has no event
+     */
+    void removeIfLeftEmpty(SlotCall call, boolean created) {
+        if (created) {
+            call.store().remove(record(), call.hash(1));
+        } else {
+            MemberFamily.removeIfEmpty(call, 1, this);
+        }
     }
 
     @Override
