@@ -144,9 +144,18 @@ public final class SlotClaims {
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
     private SlotSet wonFrom(SlotSet slots, Node owner, Node claimer, long epoch) {
-        return owner.configEpoch() < epoch
+        return owner.configEpoch() < epoch && !isReplaced(claimer, epoch)
                 ? slots
                 : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.toReturn(slots, claimer, epoch));
+    }
+
+    /**
+     * Whether a successor has taken all slots of the claimer. The claimer may have stored a claim that it could not announce before it
+     * failed. It drops this claim when it steps down, so an owner that yielded to it would leave the slot without an owner.
+     */
+    private boolean isReplaced(Node claimer, long epoch) {
+        return !claimer.ownsSlots() && state.nodes().stream()
+                .anyMatch(node -> node.ownsSlots() && node.configEpoch() > epoch && node.shard().equals(claimer.shard()));
     }
 
     /** Transfers slots from one owner to the claimer. The owner is null for unassigned slots. */

@@ -70,6 +70,22 @@ final class SlotClaimsTest {
         assertEquals(a.id, owner(4));
     }
 
+    /** The primary has stored a claim of slot 100, and has failed before any other node has learned of it. */
+    @Test
+    void aReplacedPrimaryTakesNoSlotFromItsOwner() {
+        Peer c = new Peer(subject, 'c');
+        claims(c, 2, SlotSet.of(100));
+        claims(a, 3, SlotSet.range(0, 9));
+        b.primary = a.id;
+        claims(b, 3, SlotSet.range(0, 9));
+        b.primary = null;
+        claims(b, 5, SlotSet.range(0, 9));
+
+        claims(a, 3, SlotSet.range(0, 9).plus(SlotSet.of(100)));
+        assertEquals(b.id, owner(0));
+        assertEquals(c.id, owner(100));
+    }
+
     /** The successor's first message is from the time when it was a replica, and its primary had not given slot 9 away yet. */
     @Test
     void anOldMessageDoesNotRenewTheClaimOfAnAbandonedSlot() {
