@@ -256,8 +256,8 @@ final class Advice {
 
     private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {
         List<NodeReport> replicas = survey.reports().stream().filter(node -> node.follows(primary)).toList();
-        // no node can join while some members do not reach each other
-        return causedBy(primary, replicas).or(this::againstVotes).orElseGet(() -> {
+        // no node can join while some members do not reach each other, or a primary waits for a replica
+        return causedBy(primary, replicas).or(this::againstVotes).or(this::awaited).orElseGet(() -> {
             List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();
             if (!syncing.isEmpty()) {
                 return awaitSync(syncing);

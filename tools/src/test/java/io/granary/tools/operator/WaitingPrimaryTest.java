@@ -39,6 +39,20 @@ class WaitingPrimaryTest extends WithOperator {
         }
     }
 
+    /** Another shard has lost its primary, and needs a new replica. No node can join until the wait has ended. */
+    @Simulated
+    void theAdviceEndsTheWaitBeforeItAddsAReplica() throws IOException {
+        try (Site site = formed(Setting.ZONES_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            clients.work(true);
+            new Fault(Fault.Kind.LOST_DURING_STOP, 1, false, 0).strike(site);
+            Operator operator = operator(site);
+            repair(site, clients, operator);
+            clients.requireWrites(operator.givenUp());
+        }
+    }
+
     @Simulated
     void theCommandThatGivesUpTheReplicaStatesTheLossAndAsks() throws IOException {
         try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
