@@ -5,6 +5,7 @@ import static io.granary.node.kit.OneRequest.tryAsk;
 import io.granary.node.endurance.feature.Pause;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
@@ -18,12 +19,14 @@ record Health(List<Integer> ports) {
      * quorum, it also knows that it counts, because the primary tells that in its log.
      */
     boolean isInStep() {
-        return isInStep(ports.stream().noneMatch(Health::needsZones));
+        boolean zones = ports.stream().anyMatch(Health::needsZones);
+        // a witness has no replica
+        return isInStep((counted, online) -> zones && online > 0 ? counted > 0 : counted.equals(online));
     }
 
     /** As {@link #isInStep}, but one counted replica is enough. With {@code cluster-write-quorum zones}, some replicas never count. */
     boolean isReplaceable() {
-        return isInStep(false);
+        return isInStep((counted, _) -> counted > 0);
     }
 
     /** Whether the node has {@code cluster-write-quorum zones}. */
@@ -31,7 +34,8 @@ record Health(List<Integer> ports) {
         return tryAsk(port, "INFO", "promise").contains("write_quorum:zones");
     }
 
-    private boolean isInStep(boolean allCount) {
+    /** @param enough tests the numbers of the counted and of the online replicas of a primary */
+    private boolean isInStep(BiPredicate<Long, Long> enough) {
         long unclaimedReplicas = 0;
         for (int port : ports) {
             String replication = tryAsk(port, "INFO", "replication");
@@ -39,7 +43,7 @@ record Health(List<Integer> ports) {
             if (replication.contains("master_link_status:up")) {
                 unclaimedReplicas++;
             } else if (replication.contains("role:master")
-                    && numbers(replication, "write_quorum_replicas:").allMatch(counted -> allCount ? counted == online : counted > 0)
+                    && numbers(replication, "write_quorum_replicas:").allMatch(counted -> enough.test(counted, online))
                     && numbers(replication, "master_repl_offset:").allMatch(offset -> replicasReach(port, offset))) {
                 unclaimedReplicas -= online;
             } else {
