@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 
-/** Simulated time has no JIT compiler and no busy cores, so a long wait in a planned failover is a wait for a timer. */
+/** These machines have no JIT compiler, busy cores or slow disks, so a long wait in a planned failover is a wait for a timer. */
 @Tag("system")
 class PlannedFailoverLatencyTest {
 
@@ -22,6 +22,7 @@ class PlannedFailoverLatencyTest {
     void noWriteWaitsForATick() {
         try (DurableCluster cluster = new DurableCluster(5000, "--cluster-replica-exclusion", "yes", "--appendfsync", "everysec")) {
             List<JvmNode> shard = List.of(cluster.p1, cluster.newReplica("R1", cluster.p1));
+            Simulation.useFastMachines();
             List<Long> latenciesMs = new ArrayList<>();
             for (int i = 0; i < FAILOVERS; i++) {
                 cluster.awaitCountedReplicas();

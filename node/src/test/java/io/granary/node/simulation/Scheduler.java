@@ -32,6 +32,8 @@ final class Scheduler {
 
     private final RandomGenerator random;
     private final int stepsPerStall;
+    /** See {@link Simulation#useFastMachines}. */
+    boolean fastMachines;
     private final List<SimulatedThread> alive = new ArrayList<>();
     private final List<SimulatedThread> ready = new ArrayList<>();
     /** Threads that would be ready if their hosts were not paused. */
@@ -229,7 +231,8 @@ final class Scheduler {
     void mayStall() {
         nowNanos += STEP_NANOS;
         if (random.nextInt(stepsPerStall) == 0) {
-            stall(random.nextInt(STALLS_PER_LONG_STALL) == 0 ? random.nextLong(LONG_STALL_NANOS_MAX) : TURN_NANOS << random.nextInt(10));
+            boolean isLong = random.nextInt(STALLS_PER_LONG_STALL) == 0 && !fastMachines;
+            stall(isLong ? random.nextLong(LONG_STALL_NANOS_MAX) : TURN_NANOS << random.nextInt(10));
         } else if (running.host.isSlow(running.number)) {
             stall(random.nextLong(SLOW_STEP_NANOS_MAX));
         } else if (++steps > STEPS_PER_TURN_MAX) {

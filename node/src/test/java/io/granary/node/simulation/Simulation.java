@@ -101,7 +101,8 @@ public final class Simulation {
 
         @Override
         protected void awaitDisk() {
-            scheduler.stall(syncNanos + chance.nextLong(syncNanos));
+            long nanos = scheduler.fastMachines ? SYNC_NANOS_MIN : syncNanos;
+            scheduler.stall(nanos + chance.nextLong(nanos));
         }
     }
 
@@ -155,6 +156,11 @@ public final class Simulation {
         if (isRunning()) {
             current.scheduler.mayStall();
         }
+    }
+
+    /** For a play that bounds a latency: from now on, disks are fast, and no thread stalls as on a busy machine. */
+    public static void useFastMachines() {
+        current.scheduler.fastMachines = true;
     }
 
     /** Adds a line to the log of the play. Does nothing outside a play. */
