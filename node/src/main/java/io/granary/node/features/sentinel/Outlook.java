@@ -40,8 +40,12 @@ record Outlook(
      * answers only for owners that the other voters cannot replace, so that clients still find their replicas.
      */
     boolean isReliable() {
-        return hasQuorum() || owners.values().stream()
-                .noneMatch(owner -> owner.is(NodeFlag.MYSELF) || view.voters().isMajority(voter -> !voter.equals(owner.id())));
+        return hasQuorum() || (!namesMyself()
+                && owners.values().stream().noneMatch(owner -> view.voters().isMajority(voter -> !voter.equals(owner.id()))));
+    }
+
+    boolean namesMyself() {
+        return owners.values().stream().anyMatch(owner -> owner.is(NodeFlag.MYSELF));
     }
 
     /** Whether this node would still have a quorum after the failure of an owner, which takes its own vote with it. */

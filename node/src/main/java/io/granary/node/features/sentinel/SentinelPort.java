@@ -73,13 +73,14 @@ public final class SentinelPort implements NodeFeature {
     /**
      * @param view null without cluster mode
      * @param outdated whether the users may have changed while this node was away
+     * @param unconfirmed whether this node may have been replaced while it was away
      * @param inactiveSite whether the cluster is a site of a pair that is not active
      * @param inSync whether this node is a replica that applies the log of its primary
      */
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeConnector nodes, PeerPorts ports, Endpoints endpoints, ClientRegistry registry,
-            NodeTls tls, BooleanSupplier outdated, BooleanSupplier inactiveSite, BooleanSupplier inSync, Clock clock, NodeLog log,
-            Faults faults) {}
+            NodeTls tls, BooleanSupplier outdated, BooleanSupplier unconfirmed, BooleanSupplier inactiveSite, BooleanSupplier inSync,
+            Clock clock, NodeLog log, Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
@@ -247,7 +248,8 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private boolean offersServer(Outlook now) {
-        return !now.servers().isEmpty() && now.isReliable() && !node.inactiveSite().getAsBoolean();
+        return !now.servers().isEmpty() && now.isReliable() && !node.inactiveSite().getAsBoolean()
+                && !(now.namesMyself() && node.unconfirmed().getAsBoolean());
     }
 
     private ClusterView view() {
