@@ -75,8 +75,8 @@ class PairAdviceTest extends TwoSites {
         pair();
         eu.ask("ACL", "SETUSER", SharedUsers.PAIR, "-cluster|follow");
         soon(() -> assertThat(us.ask("PROBLEMS")).contains("other-site-silent"));
-        eu.ask("ACL", "SETUSER", SharedUsers.PAIR, "+cluster|follow");
         eu.ask("CONFIG", "RESETSTAT");
+        eu.ask("ACL", "SETUSER", SharedUsers.PAIR, "+cluster|follow");
 
         await().pollInterval(Duration.ofMillis(10)).until(() -> us.ask("INFO", "following").contains("site_other_state:active"));
         assertThat(eu.ask("INFO", "commandstats")).contains("cmdstat_cluster|follow:calls=1,");

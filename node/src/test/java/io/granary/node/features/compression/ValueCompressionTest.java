@@ -388,12 +388,13 @@ class ValueCompressionTest {
             replica.configure("memory-limit", "9mb");
             Thread.sleep(2000);
             assertThat(client.cli("CONFIG", "SET", "compression", "no")).contains("the replica 127.0.0.1:" + other.port() + " cannot hold");
-            replica.configure("memory-limit", "0");
-            Thread.sleep(2000);
-            client.configure("compression", "no");
+            // an absent replica has no veto
+            replica.ask("REPLICAOF", "127.0.0.1", "1");
+            eventually(() -> assertThat(client.cli("CONFIG", "SET", "compression", "no")).isEqualTo("OK"));
             client.ask("COMPRESSION", "SLOTS", "0", "OFF");
-            replica.configure("memory-limit", "9mb");
+            replica.ask("REPLICAOF", "127.0.0.1", "" + node.port());
             Thread.sleep(4000);
+            assertThat(client.cli("INFO", "stats")).contains("sync_partial_ok:1");
             assertThat(figure(replica, "pending_slots")).isEqualTo(1);
 
             replica.ask("REPLICAOF", "NO", "ONE");
