@@ -214,15 +214,14 @@ public final class RdbStream {
         Codec codec = form.codec();
         try (LargeValues largeValues = new LargeValues();
                 RecordCopies taken = new RecordCopies(services, largeValues, this::abortSoon);
-                Compressor compressor = codec == null ? null : Compressor.of(codec, Envelope.RDB, Compressor.Target.of(channel));
-                SnapshotWriter out = writer(compressor == null ? channel : compressor)) {
-            writer = out;
+                Compressor compressor = codec == null ? null : Compressor.of(codec, Envelope.RDB, Compressor.Target.of(channel))) {
             copies = taken;
             SnapshotWalk walk = services.keyspace().snapshot(slots(), taken);
             RdbOrigin[] origin = new RdbOrigin[1];
             walk.begin(() -> origin[0] = cut(atTheCut));
             cutTaken.countDown();
-            try {
+            try (SnapshotWriter out = writer(compressor == null ? channel : compressor, origin[0])) {
+                writer = out;
                 pops.await();
                 if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.V0_6_0)) {
                     throw new IOException("a replica does not know compression");
@@ -240,10 +239,10 @@ public final class RdbStream {
                     compressor.flush();
                 }
                 walkAll(walk, taken);
+                out.end();
             } finally {
                 walk.abort();
             }
-            out.end();
             if (compressor != null) {
                 compressor.finish();
             }
@@ -269,8 +268,9 @@ public final class RdbStream {
         return !ofServer() || StandaloneDatabases.contain(index) && StandaloneDatabases.serverOf(index) == form.standaloneServer();
     }
 
-    private SnapshotWriter writer(WritableByteChannel channel) {
-        if (form.commands()) {
+    /** Commands cannot name open imports. Readers recognize an RDB by its first bytes, whatever the name of the file is. */
+    private SnapshotWriter writer(WritableByteChannel channel, RdbOrigin origin) {
+        if (form.commands() && origin.imports().isEmpty()) {
             return new CommandWriter(channel);
         }
         RdbWriter rdb = new RdbWriter(channel, form.version(), form.codec() == null && services.packs(), services.sums());

@@ -37,6 +37,30 @@ class AbandonedImportTest {
         replaceTargetTwice(_ -> { });
     }
 
+    /** The target is killed before it has told its replica of the end of the import. It can do so only if its files name the import. */
+    @Simulated(seeds = 4)
+    void aReplicaShowsTheKeysOfAnImportDuringWhichItsPrimaryHasRewrittenItsAof() {
+        try (DurableCluster cluster = new DurableCluster(5000, "--aof-use-rdb-preamble", "no")) {
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
+            assertThat(cluster.p1.ask("MSET", "{b}1", "1", "{b}2", "2")).isEqualTo("OK");
+            assertThat(cluster.p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "50000")).isTrue();
+            cluster.moveUntil(cluster.p2, "-> snapshotting");
+
+            int index = Simulation.lines().size();
+            assertThat(cluster.p2.ask("BGREWRITEAOF")).contains("started");
+            Simulation.awaitLogged("AOF rewrite finished successfully", index);
+            Simulation.awaitLogged("Claiming slots", index);
+            assertThat(cluster.p2.accepts("CLIENT", "PAUSE", "3000", "WRITE")).isTrue();
+            cluster.await("the slot has moved", () -> !cluster.p1.view().isMine(DurableCluster.SLOT));
+            cluster.p2.kill(false);
+            cluster.p2.start();
+
+            cluster.await("both nodes show the keys", () -> cluster.p2.ask("DBSIZE").equals("2") && replica.ask("DBSIZE").equals("2"));
+        }
+    }
+
     /** The import times out while writes are paused, so its deletion waits. */
     @Simulated
     void aTargetThatIsReplacedDuringItsCleanUpHidesTheIncompleteKeys() {
