@@ -144,7 +144,7 @@ public final class SlotClaims {
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
     private SlotSet wonFrom(SlotSet slots, Node owner, Node claimer, long epoch) {
-        return owner.configEpoch() < epoch && !isReplaced(claimer, epoch)
+        return owner.configEpoch() < epoch && (owner.shard().equals(claimer.shard()) || !isReplaced(claimer, epoch))
                 ? slots
                 : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.toReturn(slots, claimer, epoch));
     }

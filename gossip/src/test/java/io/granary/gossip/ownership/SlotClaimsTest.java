@@ -86,6 +86,22 @@ final class SlotClaimsTest {
         assertEquals(c.id, owner(100));
     }
 
+    /** A former replica of Redis 7.0 has no shard ID of its own, so it seems to be a primary of the same shard. */
+    @Test
+    void aFormerReplicaWithOtherSlotsDoesNotBlockAFailover() {
+        Peer c = new Peer(subject, 'c');
+        claims(a, 3, SlotSet.range(0, 9));
+        for (Peer replica : List.of(b, c)) {
+            replica.primary = a.id;
+            claims(replica, 3, SlotSet.range(0, 9));
+            replica.primary = null;
+        }
+        claims(c, 11, SlotSet.of(100));
+
+        claims(b, 10, SlotSet.range(0, 9));
+        assertEquals(b.id, owner(0));
+    }
+
     /** The successor's first message is from the time when it was a replica, and its primary had not given slot 9 away yet. */
     @Test
     void anOldMessageDoesNotRenewTheClaimOfAnAbandonedSlot() {
