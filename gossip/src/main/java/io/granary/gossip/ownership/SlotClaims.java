@@ -144,17 +144,17 @@ public final class SlotClaims {
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
     private SlotSet wonFrom(SlotSet slots, Node owner, Node claimer, long epoch) {
-        return owner.configEpoch() < epoch && (owner.shard().equals(claimer.shard()) || !isReplaced(claimer, epoch))
-                ? slots
+        return owner.configEpoch() < epoch
+                ? slots.filter(slot -> !state.open.migrating.containsKey(slot) || !isReplaced(claimer, epoch, owner))
                 : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.toReturn(slots, claimer, epoch));
     }
 
     /**
-     * Whether a successor has taken all slots of the claimer. The claimer may have stored a claim that it could not announce before it
-     * failed. It drops this claim when it steps down, so an owner that yielded to it would leave the slot without an owner.
+     * Whether the claimer belongs to another shard than the owner, and has lost all slots to a successor. The target of a migration may
+     * announce its claim only then. It drops the claim when it steps down, so a source that yielded would leave the slot without an owner.
      */
-    private boolean isReplaced(Node claimer, long epoch) {
-        return !claimer.ownsSlots() && state.nodes().stream()
+    private boolean isReplaced(Node claimer, long epoch, Node owner) {
+        return !claimer.ownsSlots() && !owner.shard().equals(claimer.shard()) && state.nodes().stream()
                 .anyMatch(node -> node.ownsSlots() && node.configEpoch() > epoch && node.shard().equals(claimer.shard()));
     }
 

@@ -72,10 +72,10 @@ final class SlotClaimsTest {
 
     /** The primary has stored a claim of slot 100, and has failed before any other node has learned of it. */
     @Test
-    void aReplacedPrimaryTakesNoSlotFromItsOwner() {
-        Peer c = new Peer(subject, 'c');
-        claims(c, 2, SlotSet.of(100));
+    void aReplacedTargetTakesNoSlotFromItsSource() {
+        subject.ask(new OperatorRequest.AddSlots(new int[] {100, 101}));
         claims(a, 3, SlotSet.range(0, 9));
+        assertEquals("OK", subject.ask(new OperatorRequest.SetSlotMigrating(100, a.id.hex())));
         b.primary = a.id;
         claims(b, 3, SlotSet.range(0, 9));
         b.primary = null;
@@ -83,7 +83,7 @@ final class SlotClaimsTest {
 
         claims(a, 3, SlotSet.range(0, 9).plus(SlotSet.of(100)));
         assertEquals(b.id, owner(0));
-        assertEquals(c.id, owner(100));
+        assertEquals(subject.view.myself().id(), owner(100));
     }
 
     /** A former replica of Redis 7.0 has no shard ID of its own, so it seems to be a primary of the same shard. */
