@@ -2,6 +2,7 @@ package io.granary.node.pubsub;
 
 import static io.granary.node.kit.OneRequest.cli;
 import static io.granary.slots.kit.Timeouts.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
@@ -105,9 +106,9 @@ class SubscriptionsThroughFailoverTest {
                 }
             });
             failOverUnder("jedis");
+            // Interrupting a virtual thread closes the socket that it reads from.
             subscriber.interrupt();
-            listener.unsubscribe();
-            subscriber.join(TIMEOUT);
+            assertThat(subscriber.join(TIMEOUT)).isTrue();
         }
     }
 
