@@ -1,6 +1,7 @@
 package io.granary.slots.packed;
 
 import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
 
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
@@ -33,22 +34,34 @@ public final class DoubleParser {
     public static double parse(MemorySegment bytes, long offset, int length) {
         boolean negative = length > 0 && getByte(bytes, offset) == '-';
         long digits = 0;
-        int count = 0;
-        int behindPoint = -1;
+        int point = -1;
         for (int i = negative ? 1 : 0; i < length; i++) {
             int character = getByte(bytes, offset + i);
-            if (character >= '0' && character <= '9') {
+            long eight = length - i < Long.BYTES ? -1 : eightDigits(getLong(bytes, offset + i));
+            if (eight >= 0) {
+                digits = digits * 100_000_000 + eight;
+                i += Long.BYTES - 1;
+            } else if (character >= '0' && character <= '9') {
                 digits = digits * 10 + character - '0';
-                count++;
-                behindPoint += behindPoint < 0 ? 0 : 1;
-            } else if (character == '.' && behindPoint < 0) {
-                behindPoint = 0;
+            } else if (character == '.' && point < 0) {
+                point = i;
             } else {
                 return parseAny(bytes, offset, length);
             }
         }
-        double magnitude = count == 0 || count > EXACT_DIGITS_MAX ? Double.NaN : divide(digits, POWERS_OF_TEN[Math.max(0, behindPoint)]);
+        int count = length - (negative ? 1 : 0) - (point < 0 ? 0 : 1);
+        int behindPoint = point < 0 ? 0 : length - 1 - point;
+        double magnitude = count == 0 || count > EXACT_DIGITS_MAX ? Double.NaN : divide(digits, POWERS_OF_TEN[behindPoint]);
         return Double.isNaN(magnitude) ? parseAny(bytes, offset, length) : negative ? -magnitude : magnitude;
+    }
+
+    /** The value of eight digits in a little-endian word, or -1 if a byte is no digit. Each multiplication joins neighbouring groups. */
+    private static long eightDigits(long word) {
+        long ones = word - 0x3030303030303030L;
+        long pairs = (ones * 10 + (ones >>> 8)) & 0x00FF00FF00FF00FFL;
+        long fours = (pairs * 100 + (pairs >>> 16)) & 0x0000FFFF0000FFFFL;
+        boolean allDigits = ((ones | (word + 0x4646464646464646L)) & 0x8080808080808080L) == 0;
+        return allDigits ? (fours * 10_000 + (fours >>> 32)) & 0xFFFFFFFFL : -1;
     }
 
     /**

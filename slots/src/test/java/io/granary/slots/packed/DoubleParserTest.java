@@ -49,6 +49,16 @@ class DoubleParserTest {
         assertThat(parseStrictly(text)).isNaN();
     }
 
+    @Test
+    void anyByteAmongLongDigitsIsReadAsInAString() {
+        for (int place = 0; place < 17; place++) {
+            for (char character = 0; character < 256; character++) {
+                String text = new StringBuilder("9081726354091827").insert(place, character).toString();
+                assertThat(Double.valueOf(parse(text))).as(text).isEqualTo(Double.valueOf(DoubleParser.parse(text)));
+            }
+        }
+    }
+
     /** Rounding is hardest in the middle between two doubles, and at powers of two, where their distance changes. */
     @Test
     @Tag("system")
