@@ -1,5 +1,7 @@
 package io.granary.node.dispatch;
 
+import static io.granary.slots.command.Arguments.integerOr;
+
 import io.granary.node.dispatch.Forecast.Arguments;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
@@ -310,7 +312,7 @@ final class Demands {
     }
 
     private static long number(Forecast it, int argument, long absent) {
-        return argument < it.request().count() ? QueuedSelect.number(it.request(), argument) : absent;
+        return argument < it.request().count() ? integerOr(it.request(), argument, -1) : absent;
     }
 
     private static Arguments word(int argument) {

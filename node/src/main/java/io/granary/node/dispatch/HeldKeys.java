@@ -4,6 +4,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.routing.KeyCensus;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.KeyState;
@@ -60,7 +61,7 @@ final class HeldKeys {
         }
         if (command.name().equals("COPY")) {
             for (int i = 3; i + 1 < request.count(); i++) {
-                if (request.is(i, "DB") && QueuedSelect.number(request, ++i) != numbers.forClients(database)) {
+                if (request.is(i, "DB") && Arguments.integerOr(request, ++i, -1) != numbers.forClients(database)) {
                     return true;
                 }
             }

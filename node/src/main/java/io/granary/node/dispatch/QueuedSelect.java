@@ -2,9 +2,9 @@ package io.granary.node.dispatch;
 
 import io.granary.node.client.Caller;
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.DatabaseNumbers;
-import io.granary.slots.packed.IntegerText;
 
 /** Which database a command of a transaction will use: SELECT may be one of the commands before it. */
 final class QueuedSelect {
@@ -21,13 +21,7 @@ final class QueuedSelect {
         if (command.firstKey() > 0 || !command.name().equals("SELECT")) {
             return database;
         }
-        long number = number(request, 1);
+        long number = Arguments.integerOr(request, 1, -1);
         return number >= 0 && number < numbers.countAtServer(database) ? numbers.ofClient(database, (int) number) : database;
-    }
-
-    /** An argument as a number; -1 if it is none. */
-    static long number(Request request, int argument) {
-        return IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))
-                ? IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument)) : -1;
     }
 }

@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -79,7 +80,7 @@ public final class SlotTrim {
 
     /** An argument as a number of slots or the number of a slot; -1 if it is neither. */
     private static long number(Request request, int argument) {
-        long number = QueuedSelect.number(request, argument);
+        long number = Arguments.integerOr(request, argument, -1);
         return number < Slot.COUNT ? Math.max(-1, number) : -1;
     }
 

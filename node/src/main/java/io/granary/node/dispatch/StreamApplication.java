@@ -11,6 +11,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
@@ -374,7 +375,7 @@ public final class StreamApplication implements AppliedStream {
     /** Refuses to select a database that this node does not have, because the following requests would change the wrong one. */
     private void requireDatabase(Command<NodeCall> command, Request select) throws StreamException {
         boolean standalone = command.name().equals(StandaloneDatabases.SELECT);
-        long number = QueuedSelect.number(select, 1);
+        long number = Arguments.integerOr(select, 1, -1);
         boolean exists = standalone ? keyspace.numbers().ofStandalone(number) >= 0
                 : number >= 0 && number < keyspace.numbers().countAtServer(0);
         boolean mayBeMissing = follower.mayLeaveDatabases() && !standalone && !caller.transaction().open();

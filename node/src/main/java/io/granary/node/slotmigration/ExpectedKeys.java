@@ -3,6 +3,7 @@ package io.granary.node.slotmigration;
 import io.granary.node.dispatch.StreamException;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.function.LongPredicate;
@@ -28,7 +29,7 @@ final class ExpectedKeys {
      */
     void take(Request told, SlotSet slots, Keyspace keyspace, LongPredicate fits) throws StreamException {
         int slot = SlotRanges.among(slots, told, SLOT);
-        long count = told.count() == COUNT + 1 ? SlotRanges.number(told, COUNT) : -1;
+        long count = told.count() == COUNT + 1 ? Arguments.integerOr(told, COUNT, -1) : -1;
         if (slot < 0 || count < 0) {
             throw StreamException.unreadable("the number of keys of a slot that does not belong here");
         }

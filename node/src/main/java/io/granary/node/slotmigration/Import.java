@@ -11,6 +11,7 @@ import io.granary.node.network.NodeConnection;
 import io.granary.node.network.StreamSource;
 import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
@@ -18,7 +19,6 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.packed.IntegerText;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import java.io.IOException;
@@ -256,8 +256,8 @@ final class Import implements StreamSource {
             }
             // BYTES has the size of the slots as they are stored, and uncompressed
             int at = services.configuration().flag("compression").value() ? 3 : 4;
-            if (request.is(2, "BYTES") && request.count() == 5 && IntegerText.is(request.bytes(), request.offset(at), request.length(at))) {
-                if (memory.isFutile(IntegerText.parse(request.bytes(), request.offset(at), request.length(at)))) {
+            if (request.is(2, "BYTES") && request.count() == 5 && Arguments.isInteger(request, at)) {
+                if (memory.isFutile(Arguments.integer(request, at))) {
                     fail(NO_ROOM);
                     throw StreamException.superseded();
                 }

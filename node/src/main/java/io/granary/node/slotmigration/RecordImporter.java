@@ -13,6 +13,7 @@ import io.granary.node.slotmigration.ImportMemory.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
@@ -113,7 +114,7 @@ final class RecordImporter implements AutoCloseable {
      * the request is the {@linkplain io.granary.slots.keyspace.DatabaseNumbers index} in the keyspace, less 1.
      */
     private int database(Request told, int slot) {
-        long number = told.count() == DATABASE + 2 ? SlotRanges.number(told, DATABASE) : -1;
+        long number = told.count() == DATABASE + 2 ? Arguments.integerOr(told, DATABASE, -1) : -1;
         if (number < 0 || number >= keyspace.databases() - StandaloneDatabases.FIRST) {
             return -1;
         }

@@ -4,7 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
-import io.granary.slots.packed.IntegerText;
+import io.granary.slots.command.Arguments;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +35,7 @@ final class SlotRanges {
 
     /** The slot in this argument if it belongs to the set, else -1. */
     static int among(SlotSet slots, Request request, int argument) {
-        long slot = argument < request.count() ? number(request, argument) : -1;
+        long slot = argument < request.count() ? Arguments.integerOr(request, argument, -1) : -1;
         return slot >= 0 && slot < Slot.COUNT && slots.contains((int) slot) ? (int) slot : -1;
-    }
-
-    /** The integer in this argument; -1 if it is none. */
-    static long number(Request request, int argument) {
-        return IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))
-                ? IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument)) : -1;
     }
 }

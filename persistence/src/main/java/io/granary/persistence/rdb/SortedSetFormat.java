@@ -197,13 +197,9 @@ final class SortedSetFormat extends ValueFormat {
         PackedElement member = new PackedElement();
         PackedElement other = new PackedElement();
         EntryOrder.forEach(gathered, STEP, (one, two) -> {
-            int difference = compareScores(score(gathered, one), score(gathered, two));
+            int difference = compareScores(PackedScore.ofMember(gathered, one), PackedScore.ofMember(gathered, two));
             return difference != 0 ? difference : compare(member.read(gathered, one), other.read(gathered, two));
         }, place -> members.copy(gathered, place, STEP));
-    }
-
-    private static double score(MemorySegment gathered, long member) {
-        return PackedScore.read(gathered, Listpack.next(gathered, member));
     }
 
     /** Compares two scores. Zeros are equal even if their signs differ. */

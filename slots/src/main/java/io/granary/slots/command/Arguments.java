@@ -83,6 +83,11 @@ public final class Arguments {
         return IntegerText.is(request.bytes(), request.offset(i), request.length(i));
     }
 
+    /** A 64-bit integer, or {@code otherwise} for any other argument. */
+    public static long integerOr(Request request, int i, long otherwise) {
+        return isInteger(request, i) ? IntegerText.parse(request.bytes(), request.offset(i), request.length(i)) : otherwise;
+    }
+
     /** A 64-bit integer. */
     public static long integer(Request request, int i) {
         return integer(request, i, Errors.NOT_AN_INTEGER);

@@ -1,7 +1,6 @@
 package io.granary.slots.command;
 
 import io.granary.resp.Request;
-import io.granary.slots.packed.IntegerText;
 import java.util.List;
 
 /** The places of a command's keys: all its key specifications, and the three numbers that old clients and the dispatcher use. */
@@ -175,12 +174,7 @@ public final class KeySpecs {
         if (at >= request.count()) {
             return -1;
         }
-        long offset = request.offset(at);
-        int length = request.length(at);
-        if (!IntegerText.is(request.bytes(), offset, length)) {
-            return -1;
-        }
-        long keys = IntegerText.parse(request.bytes(), offset, length);
+        long keys = Arguments.integerOr(request, at, -1);
         return keys < 0 || keys >= request.count() ? -1 : begin + count.first() + ((int) keys - 1) * count.step();
     }
 }

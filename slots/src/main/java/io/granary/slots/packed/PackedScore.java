@@ -51,6 +51,11 @@ public final class PackedScore {
                 : DoubleParser.parse(memory, start, Listpack.stringLength(memory, element));
     }
 
+    /** Reads the score that follows a member. */
+    public static double ofMember(MemorySegment memory, long member) {
+        return read(memory, Listpack.next(memory, member));
+    }
+
     /** Whether the member of this score expires. */
     public static boolean expires(MemorySegment memory, long element) {
         return !Listpack.isInteger(memory, element) && Listpack.stringLength(memory, element) == EXPIRING_BYTES

@@ -65,7 +65,7 @@ final class PackedOrder {
     }
 
     private double score(int rank) {
-        return PackedScore.read(memory, Listpack.next(memory, listpack + places[rank]));
+        return PackedScore.ofMember(memory, listpack + places[rank]);
     }
 
     /** The number of members with a lower score. Members with the same score count if {@code orEqual} is true. */

@@ -250,7 +250,7 @@ public abstract class ScoredMembers implements ExpiringMembers {
             members.at(rank);
             return members.entry().score();
         }
-        return PackedScore.read(memory, Listpack.next(memory, start() + order().place((int) rank, 0)));
+        return PackedScore.ofMember(memory, start() + order().place((int) rank, 0));
     }
 
     /** Whether all members have the same score, so that they are in the order of their bytes. The set must not be empty. */
@@ -258,7 +258,7 @@ public abstract class ScoredMembers implements ExpiringMembers {
         if (isLarge()) {
             return members().hasOneScore();
         }
-        return PackedScore.read(memory, Listpack.next(memory, Listpack.first(start())))
+        return PackedScore.ofMember(memory, Listpack.first(start()))
                 == PackedScore.read(memory, Listpack.previous(memory, Listpack.end(memory, start())));
     }
 

@@ -105,7 +105,7 @@ public final class SortedSetCursor {
     }
 
     public double score() {
-        return tree != null ? tree.entry().score() : PackedScore.read(memory, Listpack.next(memory, element));
+        return tree != null ? tree.entry().score() : PackedScore.ofMember(memory, element);
     }
 
     /** The expiry of the present member as unix time in milliseconds, or {@link ExpiringMembers#NO_EXPIRY}. */

@@ -102,10 +102,6 @@ public final class SortedSetKind implements ValueKind {
         });
     }
 
-    private static double score(MemorySegment bytes, long member) {
-        return PackedScore.read(bytes, Listpack.next(bytes, member));
-    }
-
     @Override
     public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
         SortedSetValue set = new SortedSetValue(store, record, hash, store.newTrees());
@@ -120,7 +116,7 @@ public final class SortedSetKind implements ValueKind {
                 at = set.addDescending(bytes, at);
                 continue;
             }
-            set.put(member.read(bytes, at), score(bytes, at), PackedScore.expiryMs(bytes, Listpack.next(bytes, at)), limits);
+            set.put(member.read(bytes, at), PackedScore.ofMember(bytes, at), PackedScore.expiryMs(bytes, Listpack.next(bytes, at)), limits);
             if (grows && !set.isLarge() && set.encoding() == Encoding.SKIPLIST) {
                 grows = false;
                 set.grow();
@@ -135,7 +131,7 @@ public final class SortedSetKind implements ValueKind {
         effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack), "ZADD");
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
-            effects.arg(DoubleText.of(score(bytes, at))).argCopy(member.read(bytes, at));
+            effects.arg(DoubleText.of(PackedScore.ofMember(bytes, at))).argCopy(member.read(bytes, at));
         }
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long expiryMs = PackedScore.expiryMs(bytes, Listpack.next(bytes, at));

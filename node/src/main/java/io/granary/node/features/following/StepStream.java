@@ -12,9 +12,9 @@ import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.Slot;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
-import io.granary.slots.packed.IntegerText;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -204,10 +204,10 @@ final class StepStream implements AppliedStream, StreamReceiver {
     }
 
     private long number(int argument) throws StepException {
-        if (!IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))) {
+        if (!Arguments.isInteger(request, argument)) {
             throw new StepException(Errors.NOT_AN_INTEGER.text());
         }
-        return IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument));
+        return Arguments.integer(request, argument);
     }
 
     /** Stops applying steps. Further input is read and discarded, so that the runner receives the error. */
