@@ -380,8 +380,13 @@ public final class Effects implements AutoCloseable {
     }
 
     private void length(char mark, long value) {
-        setByte(text, end++, (byte) mark);
-        end = lineEnd(text, Decimal.write(value, text, end));
+        if (value <= DIGIT_MAX) {
+            setInt(text, end, LINE_END << Short.SIZE | ('0' + (int) value) << Byte.SIZE | mark);
+            end += Integer.BYTES;
+        } else {
+            setByte(text, end, (byte) mark);
+            end = lineEnd(text, Decimal.write(value, text, end + 1));
+        }
     }
 
     private void endOfLine() {
@@ -623,7 +628,7 @@ public final class Effects implements AutoCloseable {
     }
 
     private static long lineEnd(MemorySegment into, long at) {
-        setShort(into, at, (short) ('\n' << Byte.SIZE | '\r'));
+        setShort(into, at, LINE_END);
         return at + END_BYTES;
     }
 }

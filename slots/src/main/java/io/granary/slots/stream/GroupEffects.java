@@ -71,8 +71,7 @@ record GroupEffects(SlotCall call, int keyArg, int groupArg) {
 
     private Effects id(Effects effects, long ms, long sequence) {
         MemorySegment text = call.scratch(StreamId.TEXT_BYTES_MAX);
-        int start = StreamId.write(ms, sequence, text);
-        return effects.argCopy(text, start, StreamId.TEXT_BYTES_MAX - start);
+        return effects.argCopy(text, 0, StreamId.write(ms, sequence, text));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.granary.slots.stream;
 import static io.granary.resp.Segments.getByte;
 import static io.granary.resp.Segments.setByte;
 
+import io.granary.resp.Decimal;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
@@ -23,8 +24,8 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
 
     public static final StreamId MAX = new StreamId(-1, -1);
 
-    /** The maximum length of an ID as text. */
-    public static final int TEXT_BYTES_MAX = 41;
+    /** The space that {@link #write} needs: the longest text has 41 bytes, and its last digit is written as a word of eight. */
+    public static final int TEXT_BYTES_MAX = 48;
 
     /** A number with at most this many digits cannot overflow. */
     private static final int SAFE_DIGITS = 18;
@@ -125,27 +126,16 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
 
     // -- text
 
-    /** Writes an ID as text to the end of the first {@link #TEXT_BYTES_MAX} bytes. Returns where the text begins. */
+    /** Writes an ID as text to the beginning of {@link #TEXT_BYTES_MAX} bytes. Returns its length. */
     public static int write(long ms, long sequence, MemorySegment into) {
-        int dash = writeBefore(TEXT_BYTES_MAX, sequence, into) - 1;
+        long dash = writeUnsigned(ms, into, 0);
         setByte(into, dash, (byte) '-');
-        return writeBefore(dash, ms, into);
+        return (int) writeUnsigned(sequence, into, dash + 1);
     }
 
-    /** Writes an unsigned number that ends before {@code end}. Returns where it begins. */
-    private static int writeBefore(int end, long value, MemorySegment into) {
-        int at = end;
-        long rest = value;
-        if (rest < 0) {
-            rest = Long.divideUnsigned(value, 10);
-            setByte(into, --at, (byte) ('0' + (value - rest * 10)));
-        }
-        do {
-            long quotient = rest / 10;
-            setByte(into, --at, (byte) ('0' + (rest - quotient * 10)));
-            rest = quotient;
-        } while (rest != 0);
-        return at;
+    private static long writeUnsigned(long value, MemorySegment into, long at) {
+        return value >= 0 ? Decimal.write(value, into, at)
+                : Decimal.write(Long.remainderUnsigned(value, 10), into, Decimal.write(Long.divideUnsigned(value, 10), into, at));
     }
 
     /** The format for clients. */

@@ -11,8 +11,7 @@ final class StreamReply {
     /** Replies an ID as a bulk string. */
     static void id(SlotCall call, long ms, long sequence) {
         MemorySegment text = call.scratch(StreamId.TEXT_BYTES_MAX);
-        int start = StreamId.write(ms, sequence, text);
-        call.reply().bulk(text, start, StreamId.TEXT_BYTES_MAX - start);
+        call.reply().bulk(text, 0, StreamId.write(ms, sequence, text));
     }
 
     static void id(SlotCall call, StreamId id) {
