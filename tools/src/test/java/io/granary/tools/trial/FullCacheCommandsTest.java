@@ -287,8 +287,8 @@ class FullCacheCommandsTest {
 
         void empty() {
             Stream.of("BGSAVE CANCEL", "FT.DROPINDEX 1", "FLUSHALL SYNC", "MEMORY PURGE").forEach(node::ask);
-            // the keys are freed in the background, and only after the save has ended
-            node.awaitUntil(() -> node.info("memory", "mem_budget_flushed") == 0);
+            // the keys are pending until the save has ended, and then count as flushed until they are freed
+            node.awaitUntil(() -> node.info("memory", "lazyfree_pending_objects") == 0 && node.info("memory", "mem_budget_flushed") == 0);
             stored = null;
         }
 
