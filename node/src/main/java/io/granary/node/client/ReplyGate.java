@@ -159,9 +159,9 @@ public final class ReplyGate {
         return reason == null ? new Verdict.Wait() : new Verdict.Refuse(reason);
     }
 
-    /** See {@link WriteLease#request}. */
-    public boolean requestLease() {
-        return lease.request();
+    /** Whether the lease is valid now. For {@code renewIfIdle}, see {@link WriteLease#request}. */
+    public boolean hasLease(boolean renewIfIdle) {
+        return renewIfIdle ? lease.request() : lease.remainingNanos() > 0;
     }
 
     /** Whether the lease of a term is valid now. */

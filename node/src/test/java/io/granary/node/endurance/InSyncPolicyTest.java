@@ -97,17 +97,30 @@ class InSyncPolicyTest {
         start(SHORT_TIMEOUT_MS);
         writers.trickle();
         for (int outageMs = 1000; outageMs <= 3000; outageMs += 1000) {
-            int before = Simulation.lines().size();
-            cluster.isolate(p1);
-            Pause.ms(outageMs);
-            cluster.heal(p1.port(), cluster.p2.port());
-            cluster.heal(p1.port(), cluster.p3.port());
-            Pause.ms(outageMs);
-            cluster.heal();
-            Pause.ms(3000);
-            assertNoChangeSince(before);
+            assertStableSetThroughOutage(outageMs, outageMs);
         }
         assertFailover(p1, r1);
+    }
+
+    @Simulated
+    void aShortNodeTimeoutLeavesTheReplicaItsWholeTimeAfterAnOutage() throws IOException {
+        start(1000);
+        writers.trickle();
+        assertStableSetThroughOutage(700, 500);
+        assertFailover(p1, r1);
+    }
+
+    /** P1 is isolated. It then reaches the voters again, and its replica only after a backoff. */
+    private void assertStableSetThroughOutage(int outageMs, int backoffMs) {
+        int before = Simulation.lines().size();
+        cluster.isolate(p1);
+        Pause.ms(outageMs);
+        cluster.heal(p1.port(), cluster.p2.port());
+        cluster.heal(p1.port(), cluster.p3.port());
+        Pause.ms(backoffMs);
+        cluster.heal();
+        Pause.ms(3000);
+        assertNoChangeSince(before);
     }
 
     @Simulated

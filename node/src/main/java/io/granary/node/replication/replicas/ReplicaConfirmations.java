@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -37,12 +36,17 @@ final class ReplicaConfirmations {
     /** A longer time between two updates was a stall of this process. A shorter wait is no reason to renew the lease of an idle primary. */
     private static final long STEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
+    interface Lease {
+        boolean isHeld(boolean renewIfIdle);
+    }
+
     private record Sample(long nanos, long offset) {}
 
     private static final class Progress {
         private long offset;
         private long confirmedNanos;
         private boolean outstanding;
+        private long outstandingSinceNanos;
         private long outstandingNanos;
         private boolean unresponsive;
         private boolean counted;
@@ -54,7 +58,7 @@ final class ReplicaConfirmations {
 
     private final LongSetting nodeTimeoutMs;
     private final BooleanSetting exclusion;
-    private final BooleanSupplier holdsLease;
+    private final Lease lease;
     private final Clock clock;
     private final Map<NodeId, Progress> replicas = new HashMap<>();
     /** The end of the log at some moments of the last second. */
@@ -62,10 +66,10 @@ final class ReplicaConfirmations {
     private long updatedNanos;
     private long stepNanos;
 
-    ReplicaConfirmations(LongSetting nodeTimeoutMs, BooleanSetting exclusion, BooleanSupplier holdsLease, Clock clock) {
+    ReplicaConfirmations(LongSetting nodeTimeoutMs, BooleanSetting exclusion, Lease lease, Clock clock) {
         this.nodeTimeoutMs = nodeTimeoutMs;
         this.exclusion = exclusion;
-        this.holdsLease = holdsLease;
+        this.lease = lease;
         this.clock = clock;
     }
 
@@ -96,7 +100,9 @@ final class ReplicaConfirmations {
             progress.outstandingNanos = 0;
             progress.unresponsive = false;
         } else if (!progress.unresponsive) {
-            if (progress.outstanding && exclusion.value() && (progress.outstandingNanos < STEP_NANOS_MAX || holdsLease.getAsBoolean())) {
+            if (!progress.outstanding) {
+                progress.outstandingSinceNanos = updatedNanos;
+            } else if (exclusion.value() && lease.isHeld(updatedNanos - progress.outstandingSinceNanos > STEP_NANOS_MAX)) {
                 progress.outstandingNanos += stepNanos;
             }
             progress.outstanding = true;

@@ -125,7 +125,7 @@ public final class WriteQuorumGate implements QuorumContext {
         zone = configuration.text("availability-zone");
         // a primary may get no lease until its first record is stored, and that may need an exclusion
         confirmations = new ReplicaConfirmations(nodeTimeoutMs, configuration.flag("cluster-replica-exclusion"),
-                () -> gate.get().requestLease() || inSync.get().mandate().stored() == null, clock);
+                renew -> gate.get().hasLease(renew) || inSync.get().mandate().stored() == null, clock);
         ChangeListener changed = () -> {
             configure();
             update();
