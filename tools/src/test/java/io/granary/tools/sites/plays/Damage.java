@@ -92,6 +92,8 @@ final class Damage {
         servers.forEach(server -> server.kill(withoutPower));
         if (!durable.contains(site) && roles.mayBeActive(site)) {
             ledger.mayLoseWrites(site);
+        } else if (!durable.contains(site)) {
+            ledger.mayLoseWritesOf(roles.epoch() - 1);
         }
     }
 

@@ -33,6 +33,7 @@ final class Ledger {
     private final Map<Content, Answer> copies = new LinkedHashMap<>();
     private final NavigableMap<Long, StatedLoss> losses = new TreeMap<>();
     private final List<OwnLoss> ownLosses = new ArrayList<>();
+    private final List<ReplacedLoss> replacedLosses = new ArrayList<>();
     private int writes;
     private boolean evictions;
 
@@ -55,6 +56,13 @@ final class Ledger {
     }
 
     private record OwnLoss(Site site, long nanos) {}
+
+    private record ReplacedLoss(long epoch, long nanos) {
+
+        boolean covers(Answer write, Answer later) {
+            return later.epoch == epoch && nanos > write.askedNanos && nanos < later.answeredNanos;
+        }
+    }
 
     // ---- what happens ----
 
@@ -88,6 +96,11 @@ final class Ledger {
     /** A fault has hit a site that does not promise to keep its writes. */
     void mayLoseWrites(Site site) {
         ownLosses.add(new OwnLoss(site, Simulation.nowNanos()));
+    }
+
+    /** The same for a replaced site. If it is cut off, it still answers in its old epoch, and only these answers are excused. */
+    void mayLoseWritesOf(long epoch) {
+        replacedLosses.add(new ReplacedLoss(epoch, Simulation.nowNanos()));
     }
 
     /** The sites are full caches, which may evict each key with a lifetime. */
@@ -197,6 +210,7 @@ final class Ledger {
         boolean precedes = write.epoch < later.epoch || (write.epoch == later.epoch && write.answeredNanos < later.askedNanos);
         if (precedes && write.place.equals(later.place) && !later.content.continues(write.content)
                 && losses.subMap(write.epoch, false, later.epoch, true).values().stream().noneMatch(loss -> loss.covers(number, write))
+                && replacedLosses.stream().noneMatch(loss -> loss.covers(write, later))
                 && ownLosses.stream().noneMatch(loss -> loss.nanos > write.askedNanos && loss.nanos < later.answeredNanos)) {
             fail("Write %d is lost: %s%nIt is missing in %s%nThe stated losses are %s", number, write, later, losses);
         }
