@@ -273,13 +273,14 @@ public final class Spool implements AutoCloseable {
         return staged.stream().map(ByteBuf::retainedDuplicate).toList();
     }
 
-    /** The disk has confirmed so many blocks. Returns the bytes that this frees. */
+    /** The disk has confirmed so many blocks. Returns the bytes that this frees, which must not hide growth from {@link #check}. */
     private synchronized long unstage(int blocks) {
         long bytes = stagedBytes;
         overtaken += blocks - staged.size();
         release(staged);
         diskBytes += bytes;
         stagedBytes = 0;
+        checkedBytes.addAndGet(-bytes);
         return bytes;
     }
 

@@ -114,8 +114,8 @@ public final class Spools implements AutoCloseable {
     }
 
     void grown(long bytes, long addedBytes) {
-        // one batch is being written, and the next one is complete
-        if (isMemoryLow() && bytes > 2 * batchBytes()) {
+        // One batch is being written, and the next one is complete. Fast writers can use up the low memory between two regular checks.
+        if (bytes > 2 * batchBytes() && budget.recount().reaches(MemoryPressure.LOW)) {
             throttle.accept(addedBytes);
         }
     }

@@ -95,12 +95,14 @@ class SpoolingTest {
         assertFullSyncsAfterStall(0);
     }
 
-    @Simulated
+    /** The disk is only a little faster than the throttled writers. A stall of its thread would make it slower than they are. */
+    @Simulated(seeds = 3)
     void writersWaitForASlowDisk() {
+        Simulation.useFastMachines();
         primary.disk().syncMs(25);
         stallReplica();
-        overwrite("c");
-        overwrite("d");
+        // two values per round trip outrun the disk also if the network is slow
+        change(i -> new String[] {"MSET", "{b}" + i, "c".repeat(VALUE_BYTES), "{b}" + (KEYS - 1 - i), "d".repeat(VALUE_BYTES)});
         assertThat(figure("repl_throttled_ms")).isPositive();
         assertFullSyncsAfterStall(0);
     }
