@@ -34,8 +34,13 @@ final class Zones implements Feature {
         return true;
     }
 
+    /** A primary refuses writes until it knows the zone of a replica, which it learns with the next ping. */
     @Override
     public void begin(ClusterClient client) throws IOException {
+        for (int port : client.ports()) {
+            client.askNode(port, "CONFIG", "SET", "availability-zone", zone(client, port));
+        }
+        awaitKnownZones(client);
         setAll(client);
     }
 
@@ -52,6 +57,10 @@ final class Zones implements Feature {
         setAll(client);
         Frame found = client.ask("GET", written.name());
         written.check(found instanceof Frame.Null ? 0 : Long.parseLong(found.text()));
+        awaitKnownZones(client);
+    }
+
+    private static void awaitKnownZones(ClusterClient client) {
         await().atMost(PATIENCE).untilAsserted(() -> {
             for (int port : client.ports()) {
                 assertThat(client.askNode(port, "CLUSTER", "SHARDS").toString().split("eu-1[ab]", -1)).hasSize(client.ports().size() + 1);
