@@ -103,7 +103,9 @@ class FullCacheCommandsTest {
                     "import " + any + " --from 127.0.0.1:" + old.port() + " --ignore-maxmemory",
                     "reshard " + any + " --from " + any + " --to " + second.address() + " --slots 4000 --yes",
                     "rebalance " + any + " --weight " + second.address() + "=0 --yes",
-                    "del-node " + both + " --yes", "reshape " + both + " --shards 1 --replicas 1 --yes",
+                    "del-node " + both + " --yes",
+                    // rdb-key-save-delay stretches the full sync to more than half a minute
+                    "reshape " + both + " --shards 1 --replicas 1 --timeout 180 --yes",
                     "failover " + second.address(), "failover " + any,
                     "reshape " + both + " --shards 2 --replicas 0 --allow-no-failover --yes",
                     "reshape " + any + " --shards 1 --replicas 0 --allow-no-failover --yes");
