@@ -97,18 +97,18 @@ class FullCacheCommandsTest {
             toOld.ask("SET", "imported", "z".repeat(valueBytes()), "EX", "99999");
             first.node.ask("DEL " + ORIGINAL);
             String both = any + " " + second.address();
+            // It waits for the full sync of a new replica or an emptied primary, which rdb-key-save-delay stretches to about a minute.
+            String reshape = "reshape --timeout 180 --yes ";
             List<String> operations = List.of("add-node " + second.address() + " " + any,
                     "rebalance " + any + " --use-empty-primaries --yes",
                     "check " + any, "backup " + any + " " + backup, "restore " + any + " " + backup + " --replace --ignore-maxmemory",
                     "import " + any + " --from 127.0.0.1:" + old.port() + " --ignore-maxmemory",
                     "reshard " + any + " --from " + any + " --to " + second.address() + " --slots 4000 --yes",
                     "rebalance " + any + " --weight " + second.address() + "=0 --yes",
-                    "del-node " + both + " --yes",
-                    // rdb-key-save-delay stretches the full sync to more than half a minute
-                    "reshape " + both + " --shards 1 --replicas 1 --timeout 180 --yes",
+                    "del-node " + both + " --yes", reshape + both + " --shards 1 --replicas 1",
                     "failover " + second.address(), "failover " + any,
-                    "reshape " + both + " --shards 2 --replicas 0 --allow-no-failover --yes",
-                    "reshape " + any + " --shards 1 --replicas 0 --allow-no-failover --yes");
+                    reshape + both + " --shards 2 --replicas 0 --allow-no-failover",
+                    reshape + any + " --shards 1 --replicas 0 --allow-no-failover");
             for (String operation : operations) {
                 Stream.of(first, second).filter(Cache::takesWrites).forEach(Cache::fill);
                 Run.expecting(0, operation.split(" ", -1));
