@@ -1,6 +1,7 @@
 package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import io.granary.slots.SlotRange;
 import io.granary.tools.client.Address;
@@ -12,6 +13,7 @@ import io.granary.tools.granary.CliProcess;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.MethodOrderer;
@@ -144,10 +146,12 @@ class ClassicMoveStoriesTest extends ThreeShards {
         try (CheckedLoad load = CheckedLoad.startCounters(cluster, slots, KEYS_EACH)) {
             assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > 60)).isTrue();
             int before = Integer.parseInt(from.ask("DBSIZE"));
-            Process cli = RedisTools.start(Files.createTempFile(folder, "reshard", ".out"), "--cluster", "reshard",
+            Path printed = Files.createTempFile(folder, "reshard", ".out");
+            Process cli = RedisTools.start(printed, "--cluster", "reshard",
                     from.address().toString(), "--cluster-from", id(from), "--cluster-to", id(to), "--cluster-slots",
                     Integer.toString(MOVED), "--cluster-pipeline", "3", "--cluster-yes");
-            assertThat(waited.comes(from, to, slots, before)).as(moment).isTrue();
+            assertThat(waited.comes(from, to, slots, before)).as(() -> moment + "; redis-cli printed:\n" + contentOf(printed.toFile()))
+                    .isTrue();
             switch (victim) {
                 case SOURCE -> from.kill();
                 case TARGET -> to.kill();
