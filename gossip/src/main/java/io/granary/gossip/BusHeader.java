@@ -71,10 +71,7 @@ public record BusHeader(
     /** The sender has restarted, and does not know yet whether its nodes file is up to date. */
     public static final int RECOVERING = 1 << 25;
 
-    /** The sender stores and forwards each {@link InSyncRecord}. Redis and Valkey do not. */
-    public static final int STORES_RECORDS = 1 << 26;
-
-    /** The sender keeps its records in a cluster with Redis or Valkey. Release 0.6 raises the fence with each of their messages. */
+    /** The sender stores and forwards each {@link InSyncRecord}, as every Granary node does. Redis and Valkey do not. */
     public static final int KEEPS_RECORDS = 1 << 27;
 
     /**

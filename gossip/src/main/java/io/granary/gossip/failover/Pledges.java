@@ -27,7 +27,7 @@ public final class Pledges {
 
     /**
      * A failover waits for pledges to expire, so they stop growing at this duration. In even larger clusters they last
-     * {@link #MIN_PER_PRIMARY_MS} per primary, which exceeds the ping interval of release 0.1, where the duration has no such cap.
+     * {@link #MIN_PER_PRIMARY_MS} per primary, which limits the rate of pings.
      */
     private static final long DURATION_CAP_MS = 2000;
 
@@ -58,12 +58,8 @@ public final class Pledges {
 
     /** The duration of a pledge, which depends on the number of primaries with slots. */
     public static long durationMs(ClusterState state) {
-        return Math.min(maxDurationMs(state), Math.max(DURATION_CAP_MS, MIN_PER_PRIMARY_MS * state.ownerCount()));
-    }
-
-    /** The maximum duration of a pledge by a node of any release. */
-    private static long maxDurationMs(ClusterState state) {
-        long scaledMs = Math.max(MIN_DURATION_MS, PER_PRIMARY_MS * state.ownerCount());
+        int primaries = state.ownerCount();
+        long scaledMs = Math.clamp(PER_PRIMARY_MS * primaries, MIN_DURATION_MS, Math.max(DURATION_CAP_MS, MIN_PER_PRIMARY_MS * primaries));
         return Math.min(Math.min(scaledMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
     }
 
@@ -159,7 +155,7 @@ public final class Pledges {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbidsVote(Node candidate, BusHeader request) {
-        if (!state.data.mayVote() || state.nowMs <= voterSinceMs + 2 * maxDurationMs(state)) {
+        if (!state.data.mayVote() || state.nowMs <= voterSinceMs + 2 * durationMs(state)) {
             return true;
         }
         // no voter confirms the claim of a node that is behind, so only its replica can continue that claim

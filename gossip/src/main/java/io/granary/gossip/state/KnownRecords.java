@@ -34,7 +34,7 @@ public final class KnownRecords {
         FULL;
 
         public static Support of(BusHeader header) {
-            return header.has(BusHeader.KEEPS_RECORDS) ? FULL : header.has(BusHeader.STORES_RECORDS) ? PURE_CLUSTERS : NONE;
+            return header.has(BusHeader.KEEPS_RECORDS) ? FULL : NONE;
         }
     }
 

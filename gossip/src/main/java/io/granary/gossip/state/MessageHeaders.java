@@ -68,7 +68,7 @@ final class MessageHeaders {
                 messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.SENDS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
                         | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECOVERING)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
-                        | BusHeader.COUNTS_NAMED_VOTERS | BusHeader.STORES_RECORDS | (me.witness ? BusHeader.WITNESS : 0)
+                        | BusHeader.COUNTS_NAMED_VOTERS | (me.witness ? BusHeader.WITNESS : 0)
                         | BusHeader.KEEPS_RECORDS | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
     }

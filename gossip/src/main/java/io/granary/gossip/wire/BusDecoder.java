@@ -143,22 +143,19 @@ public final class BusDecoder {
     private static int messageFlags(ByteBuffer in) {
         boolean stamped = unsigned(in, BusLayout.STAMP_AT) == BusLayout.STAMP_MARK;
         int ofStamp = stamped ? in.get(BusLayout.STAMP_FLAGS_AT) : 0;
-        int version = stamped ? in.get(BusLayout.STAMP_VERSION_AT) : 0;
         return in.get(BusLayout.MESSAGE_FLAGS_AT) & 0xff
-                | (version >= BusLayout.STAMP_VERSION_WITH_RECORDS ? BusHeader.STORES_RECORDS : 0)
-                | (version >= BusLayout.STAMP_VERSION_KEEPING_RECORDS ? BusHeader.KEEPS_RECORDS : 0)
+                | (stamped ? BusHeader.KEEPS_RECORDS : 0)
                 | (unsigned(in, BusLayout.OWN_FLAGS_AT) & BusLayout.OWN_FLAGS_MASK) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT
                 | (ofStamp & BusLayout.STAMP_MESSAGE_FLAGS_MASK) << BusLayout.STAMP_MESSAGE_FLAGS_SHIFT;
     }
 
     private static BusHeader.@Nullable Stamp stamp(ByteBuffer in) {
-        boolean answer = in.getLong(BusLayout.ANSWERED_AT) != 0;
         return unsigned(in, BusLayout.STAMP_AT) == BusLayout.STAMP_MARK
                 ? new BusHeader.Stamp(
                         in.getLong(BusLayout.BOOT_AT),
                         in.getLong(BusLayout.SEQUENCE_AT),
                         in.getLong(BusLayout.ANSWERED_AT),
-                        answer ? unsigned(in, BusLayout.PLEDGE_AT) : 0,
+                        unsigned(in, BusLayout.PLEDGE_AT),
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_STANDING) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_BEHIND) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_SURE) != 0,

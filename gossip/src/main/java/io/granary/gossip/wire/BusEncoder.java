@@ -140,9 +140,7 @@ public final class BusEncoder {
         out.putLong(BusLayout.SEQUENCE_AT, stamp.sequence());
         out.putLong(BusLayout.ANSWERED_AT, stamp.replyTo());
         putShort(out, BusLayout.PLEDGE_AT, stamp.pledgeMs());
-        int version = (messageFlags & BusHeader.KEEPS_RECORDS) != 0 ? BusLayout.STAMP_VERSION_KEEPING_RECORDS
-                : (messageFlags & BusHeader.STORES_RECORDS) != 0 ? BusLayout.STAMP_VERSION_WITH_RECORDS : BusLayout.STAMP_VERSION;
-        out.put(BusLayout.STAMP_VERSION_AT, (byte) version);
+        out.put(BusLayout.STAMP_VERSION_AT, (byte) BusLayout.STAMP_VERSION);
         out.put(BusLayout.STAMP_FLAGS_AT, (byte) ((stamp.behind() ? BusLayout.STAMP_BEHIND : 0)
                 | messageFlags >> BusLayout.STAMP_MESSAGE_FLAGS_SHIFT & BusLayout.STAMP_MESSAGE_FLAGS_MASK
                 | (stamp.campaigning() ? BusLayout.STAMP_STANDING : 0)

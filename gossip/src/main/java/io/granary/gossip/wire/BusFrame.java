@@ -13,8 +13,8 @@ public final class BusFrame {
     /** How many bytes of a frame tell its length and type. */
     public static final int PREFIX_BYTES = 16;
 
-    /** The version in the stamp of Granary 0.6.0. */
-    private static final int STAMP_VERSION_MIN = 2;
+    /** The version in the stamp of Granary 0.7.0. */
+    private static final int STAMP_VERSION_MIN = 3;
 
     private BusFrame() {}
 
@@ -58,7 +58,7 @@ public final class BusFrame {
         return new Length((int) length);
     }
 
-    /** Whether a frame with a complete header, which begins at index 0, comes from a Granary release before 0.6.0. */
+    /** Whether a frame with a complete header, which begins at index 0, comes from a Granary release before 0.7.0. */
     public static boolean isFromUnsupportedRelease(ByteBuffer frame) {
         return Short.toUnsignedInt(frame.getShort(BusLayout.STAMP_AT)) == BusLayout.STAMP_MARK
                 && Byte.toUnsignedInt(frame.get(BusLayout.STAMP_VERSION_AT)) < STAMP_VERSION_MIN;

@@ -60,18 +60,11 @@ final class BusLayout {
 
     /**
      * "Gr" marks Granary's stamp, which fills all thirty bytes that Redis leaves unused: mark (2 bytes), boot (8), sequence
-     * (8), answered (8), pledge in ms (2), version (1), flags (1). A newer version may only add flags. Only an answer has a
-     * pledge: in other messages, release 0.6 sends a count in its place.
+     * (8), answered (8), pledge in ms (2), version (1), flags (1). A newer version may only add flags.
      */
     static final int STAMP_MARK = 0x4772;
 
-    static final int STAMP_VERSION = 1;
-
-    /** This version and each later one stand for a further message flag: the sender stores in-sync records. */
-    static final int STAMP_VERSION_WITH_RECORDS = 2;
-
-    /** The same for the flag that the sender keeps them beside Redis and Valkey. */
-    static final int STAMP_VERSION_KEEPING_RECORDS = 3;
+    static final int STAMP_VERSION = 3;
 
     static final int STAMP_BEHIND = 1;
 
@@ -79,7 +72,6 @@ final class BusLayout {
 
     static final int STAMP_SURE = 4;
 
-    // Release 0.6 sets and reads the flag 8, so it must stay zero.
 
     /** The four highest flags of the stamp are further message flags. */
     static final int STAMP_MESSAGE_FLAGS_MASK = 0xf0;

@@ -66,7 +66,7 @@ final class CompletenessCheckTest {
     }
 
     private void stamp(Peer peer, long answered) {
-        peer.messageFlags = BusHeader.STORES_RECORDS;
+        peer.messageFlags = BusHeader.KEEPS_RECORDS;
         peer.stamp = Fixtures.stamp(peer.busPort, ++sequence, answered, 0, false, false, false);
     }
 

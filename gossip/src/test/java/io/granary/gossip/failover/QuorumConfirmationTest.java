@@ -100,7 +100,7 @@ final class QuorumConfirmationTest {
         voter.slots = SlotSet.of(IntStream.of(slot));
         voter.configEpoch = slot;
         voter.currentEpoch = EPOCH;
-        voter.messageFlags = BusHeader.STORES_RECORDS;
+        voter.messageFlags = BusHeader.KEEPS_RECORDS;
         voter.stamp = Fixtures.stamp(1, ++sequence);
         voter.ping();
         voters.add(voter);

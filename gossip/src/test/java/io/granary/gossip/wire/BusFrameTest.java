@@ -1,6 +1,8 @@
 package io.granary.gossip.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.MessageType;
 import java.nio.ByteBuffer;
@@ -31,6 +33,16 @@ final class BusFrameTest {
     void anotherVersionIsRefused() {
         ByteBuffer prefix = prefix(0, 0, 2256).putShort(8, (short) 2);
         assertEquals(new BusFrame.Refused("unknown version 2"), BusFrame.lengthOf(prefix, PAYLOAD_LIMIT));
+    }
+
+    /** Release 0.6.0 has the stamp version 2. Redis and Valkey send no stamp. */
+    @Test
+    void aStampBeforeThatOfTheVersionFloorIsUnsupported() {
+        ByteBuffer frame = ByteBuffer.allocate(BusLayout.HEADER_BYTES);
+        assertFalse(BusFrame.isFromUnsupportedRelease(frame));
+        frame.putShort(BusLayout.STAMP_AT, (short) BusLayout.STAMP_MARK);
+        assertTrue(BusFrame.isFromUnsupportedRelease(frame.put(BusLayout.STAMP_VERSION_AT, (byte) 2)));
+        assertFalse(BusFrame.isFromUnsupportedRelease(frame.put(BusLayout.STAMP_VERSION_AT, (byte) 3)));
     }
 
     @Test
