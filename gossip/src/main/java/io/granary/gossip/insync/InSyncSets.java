@@ -13,7 +13,6 @@ import io.granary.gossip.StoredRecords;
 import io.granary.gossip.Unreachable;
 import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.KnownRecords;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -46,20 +45,19 @@ public final class InSyncSets {
      * @param latest false for the previous generation of the file, whose mark may have been removed since
      */
     public void restore(@Nullable StoredRecords stored, boolean latest) {
-        boolean member = state.nodes().size() > 1;
-        leadership.restore(stored == null ? member : stored.logged());
+        leadership.restored();
         if (stored != null) {
             state.records.learn(new PingExtension.Fence(stored.fence()));
             stored.records().forEach(state.records::learn);
             integrity.restore(latest ? stored.mark() : Intact.Mark.NONE);
-        } else if (member) {
+        } else if (state.nodes().size() > 1) {
             state.records.voidAll();
         }
     }
 
     public @Nullable StoredRecords stored() {
         return !state.records.areUsed() ? null
-                : new StoredRecords(state.records.fence(), integrity.mark(), leadership.hasLogged(), state.records.all());
+                : new StoredRecords(state.records.fence(), integrity.mark(), false, state.records.all());
     }
 
     /** Called when this node has loaded its data files. {@code cleanShutdown} says whether they are those of a clean shutdown. */
@@ -77,7 +75,7 @@ public final class InSyncSets {
     public void onMessage(Node sender, BusMessage message, boolean newest) {
         BusHeader header = message.header();
         if (newest) {
-            onSupport(sender, KnownRecords.Support.of(header));
+            onSupport(sender, header.has(BusHeader.KEEPS_RECORDS));
         }
         if (message instanceof BusMessage.Heartbeat heartbeat) {
             for (PingExtension extension : heartbeat.extensions()) {
@@ -91,10 +89,10 @@ public final class InSyncSets {
         }
     }
 
-    private void onSupport(Node sender, KnownRecords.Support support) {
-        boolean changed = sender.recordSupport != support;
-        sender.recordSupport = support;
-        if (support != KnownRecords.Support.NONE || !state.records.areUsed()) {
+    private void onSupport(Node sender, boolean keepsRecords) {
+        boolean changed = sender.keepsRecords != keepsRecords;
+        sender.keepsRecords = keepsRecords;
+        if (keepsRecords || !state.records.areUsed()) {
             return;
         }
         if (changed) {

@@ -25,16 +25,12 @@ import org.jspecify.annotations.Nullable;
  * void or superseded. It reserves an epoch: a majority confirms that it was not replaced, and that each later election has a greater epoch.
  * Its config epoch follows later, because it must not change during a hand-over of slots.
  *
- * <p>CONFIG EPOCHS AS FENCING TOKENS. Redis and Valkey confirm a record without storing it, and a replica of release 0.6 may trust a set
- * that this primary has logged before its upgrade. But every voter refuses a candidate with an old config epoch. In both cases, the primary
- * therefore takes a new config epoch before it has the voters store a record.
- *
- * <p>RELEASE 0.6 IN A CLUSTER WITH REDIS voids each term at once. The primary then keeps its term. Its requests carry the fence, so its
- * void records are safe: a candidate can use only the fallback of {@code CompletenessCheck}.
+ * <p>CONFIG EPOCHS AS FENCING TOKENS. Redis and Valkey confirm a record without storing it. But every voter refuses a candidate with an old
+ * config epoch. Beside them, the primary therefore takes a new config epoch before it has the voters store a record.
  */
 final class Leadership {
 
-    /** A member that only other nodes can reach may void each term at once. */
+    /** A fence may void a term as soon as it is reserved. */
     private static final long RESERVATION_BACKOFF_MS = 500;
 
     private enum Purpose { RESERVE, STORE }
@@ -53,9 +49,6 @@ final class Leadership {
     /** Whether the shard has had a record. The write quorum waits for the next one, even if the last was voided or reset. */
     private boolean hadRecord;
     private boolean recorded;
-
-    /** See {@code StoredRecords.logged}. */
-    private boolean logged;
     private long term = NO_EPOCH;
     private long reservedTerm;
 
@@ -75,13 +68,9 @@ final class Leadership {
         this.epochBump = epochBump;
     }
 
-    void restore(boolean hasLogged) {
+    /** Called when this node has restarted from a nodes file. */
+    void restored() {
         founder = false;
-        logged = hasLogged;
-    }
-
-    boolean hasLogged() {
-        return logged;
     }
 
     InSyncState.Mandate mandate() {
@@ -175,8 +164,6 @@ final class Leadership {
         Node me = state.myself;
         state.failover.forced |= state.voters.list().forced();
         if (me.isReplica() || !shard.equals(me.shard())) {
-            // the sets that this node has logged are not valid in the config epoch of its next election
-            logged &= me.isPrimary();
             founder &= me.isPrimary();
             shard = me.shard();
             hadRecord = false;
@@ -239,8 +226,7 @@ final class Leadership {
     private boolean isUsable(long candidate) {
         InSyncRecord latest = state.records.latest(shard);
         LogPosition position = state.data.position();
-        return (candidate >= state.records.fence() || state.records.isFenceRising())
-                && (!founder || position.hasTerm() || position.isEmpty())
+        return candidate >= state.records.fence() && (!founder || position.hasTerm() || position.isEmpty())
                 && (latest == null || latest.term() < candidate || latest.equals(proposed) || latest.equals(stored));
     }
 
@@ -278,7 +264,7 @@ final class Leadership {
     private void store(InSyncRecord record) {
         state.records.learn(record);
         proposedInEpoch = proposedInEpoch == NO_EPOCH ? state.myself.configEpoch() : proposedInEpoch;
-        if ((logged || state.hasForeignMember()) && state.storedConfigEpoch <= proposedInEpoch) {
+        if (state.hasForeignMember() && state.storedConfigEpoch <= proposedInEpoch) {
             round = null;
             state.keepTicking();
             if (state.myself.configEpoch() <= proposedInEpoch) {
@@ -291,10 +277,6 @@ final class Leadership {
         }
         stored = record;
         state.failover.awaitsRecord = false;
-        if (logged) {
-            logged = false;
-            state.changedLazySave();
-        }
         state.changed();
         state.notice("The voters have stored the in-sync set " + record.set().stream().sorted().toList() + " (term " + term + ", version "
                 + record.version() + ")");

@@ -1,6 +1,5 @@
 package io.granary.gossip.state;
 
-import io.granary.gossip.BusHeader;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Intact;
 import io.granary.gossip.NodeId;
@@ -20,23 +19,9 @@ import org.jspecify.annotations.Nullable;
  * The latest known {@link InSyncRecord} of each shard. Every node keeps all of them, because it may become a voter.
  *
  * <p>THE FENCE is the first term whose records are valid. It is sent with the records, so a node that was down cannot bring a void record
- * back. A node raises it when it starts from a nodes file without records, because Redis or an old release may have dropped them. Release
- * 0.6 also raises it before it serves without a record, and with each message from Redis or Valkey.
+ * back. A node raises it when it starts from a nodes file without records, because Redis or an old release may have dropped them.
  */
 public final class KnownRecords {
-
-    /** How a node treats records. */
-    public enum Support {
-        /** Redis and Valkey store none. */
-        NONE,
-        /** Release 0.6 voids all records in a cluster with Redis or Valkey. */
-        PURE_CLUSTERS,
-        FULL;
-
-        public static Support of(BusHeader header) {
-            return header.has(BusHeader.KEEPS_RECORDS) ? FULL : NONE;
-        }
-    }
 
     /** A record may arrive before the nodes of its shard are known. It is kept for this time without any. */
     private static final long ORPHAN_MS = 600_000;
@@ -101,11 +86,6 @@ public final class KnownRecords {
         raiseFence(received.term());
     }
 
-    /** Whether a member voids each new term at once. */
-    public boolean isFenceRising() {
-        return state.nodes().stream().anyMatch(node -> node.recordSupport == Support.PURE_CLUSTERS) && state.hasForeignMember();
-    }
-
     /** Voids the records of all terms that this node has seen. */
     public void voidAll() {
         raiseFence(state.currentEpoch() + 1);
@@ -161,7 +141,7 @@ public final class KnownRecords {
     // -- messages
 
     boolean areSentTo(@Nullable Node receiver) {
-        return areUsed() && receiver != null && receiver.lastStamp != null && receiver.recordSupport != Support.NONE;
+        return areUsed() && receiver != null && receiver.lastStamp != null && receiver.keepsRecords;
     }
 
     /** The extensions for a heartbeat. With {@code withRecords}, they include the records of the sender's and the receiver's shard. */

@@ -101,8 +101,8 @@ public final class Node {
     /** Whether its last message had {@link BusHeader#COUNTS_NAMED_VOTERS}. */
     public boolean countsNamedVoters;
 
-    /** How it treats in-sync records, according to its last message. */
-    public KnownRecords.Support recordSupport = KnownRecords.Support.FULL;
+    /** Whether it stores in-sync records, according to its last message. Redis and Valkey do not. */
+    public boolean keepsRecords = true;
 
     /** The config epoch in which the node last sent the record of its shard as a primary; {@code NO_EPOCH} if it has not. */
     public long recordEpoch = ReplicationStatus.NO_EPOCH;

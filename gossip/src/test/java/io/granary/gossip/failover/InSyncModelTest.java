@@ -17,7 +17,7 @@ final class InSyncModelTest {
     Path folder;
 
     @ParameterizedTest
-    @ValueSource(strings = {"in-sync-votes", "in-sync-members", "in-sync-voters", "in-sync-import", "in-sync-upgrade"})
+    @ValueSource(strings = {"in-sync-votes", "in-sync-members", "in-sync-voters", "in-sync-import", "in-sync-redis"})
     void noAcknowledgedWriteIsLost(String model) throws IOException, InterruptedException {
         new Spin(model + ".pml", folder).requireNoViolation();
     }
@@ -41,12 +41,10 @@ final class InSyncModelTest {
             in-sync-voters,  UNTOLD_RECORD
             in-sync-import,  READY_WITHOUT_RECORD
             in-sync-import,  READY_WITHOUT_QUORUM
-            in-sync-upgrade, NO_EPOCH_FOR_REDIS
-            in-sync-upgrade, EPOCH_BY_HEARSAY
-            in-sync-upgrade, VOTER_TURNS_UNSEEN
-            in-sync-upgrade, UNREVOKED_SET
-            in-sync-upgrade, UNSAVED_FENCE
-            in-sync-upgrade, UNFENCED_START
+            in-sync-redis,   NO_EPOCH_FOR_REDIS
+            in-sync-redis,   EPOCH_BY_HEARSAY
+            in-sync-redis,   VOTER_TURNS_UNSEEN
+            in-sync-redis,   UNFENCED_START
             """)
     void eachRuleIsNeeded(String model, String dropped) throws IOException, InterruptedException {
         new Spin(model + ".pml", folder).requireViolationInDepthWith(dropped);

@@ -46,11 +46,10 @@ final class ExclusionSimulationTest {
         int shards = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : Voting.shards(simulation, large ? 5 : 3);
         start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
         Voting.begin(simulation);
-        Releases.begin(simulation);
         survivesChaos(nodeTimeoutMs);
     }
 
-    /** Each record then needs a config epoch. With an odd seed, release 0.6 voids all records for some time. */
+    /** Each record then needs a config epoch. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Tag("system")
@@ -63,10 +62,6 @@ final class ExclusionSimulationTest {
         redis.appearAs(Server.REDIS);
         simulation.meet(member(0, 0), redis);
         simulation.awaitAgreement(20_000);
-        if (seed % 2 != 0) {
-            member(1, 1).appearAs(Server.PREVIOUS_RELEASE);
-            simulation.timeline().in(simulation.random().nextLong(40 * nodeTimeoutMs), () -> member(1, 1).appearAs(Server.GRANARY));
-        }
         survivesChaos(nodeTimeoutMs);
     }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The write quorum beside Redis and release 0.6. The invariant fails if a primary lacks an acknowledged write. */
+/** The write quorum beside Redis. The invariant fails if a primary lacks an acknowledged write. */
 final class MixedQuorumTest extends OnQuorumCluster {
 
     private void restartAs(Server server, SimulatedNode node) {
@@ -105,67 +105,5 @@ final class MixedQuorumTest extends OnQuorumCluster {
         primary.kill(true);
 
         await(() -> leads(replica));
-    }
-
-    @Test
-    @Tag("system")
-    void writesContinueWhileThePreviousReleaseVoidsEachTerm() {
-        startWithRedisVoters();
-        replica.appearAs(Server.PREVIOUS_RELEASE);
-        simulation.run(2 * NODE_TIMEOUT_MS);
-        long term = primary.replication().term();
-        excludeTheReplica();
-        simulation.network().heal();
-        await(() -> stored().set().contains(replica.id()));
-        awaitWrite();
-        assertThat(primary.inSync().latest()).isNull();
-        assertThat(primary.replication().term()).isEqualTo(term);
-
-        replica.appearAs(Server.GRANARY);
-        await(() -> replica.replication().counts());
-        simulation.run(NODE_TIMEOUT_MS / 10);
-        primary.kill(true);
-        await(() -> leads(replica));
-    }
-
-    @Test
-    void aReplicaThatHasMissedAFenceIsNotElectedWithItsRecord() {
-        start(3);
-        simulation.run(NODE_TIMEOUT_MS);
-        cutOff(List.of(replica));
-        primary.appearAs(Server.PREVIOUS_RELEASE);
-        simulation.run(NODE_TIMEOUT_MS / 2);
-        primary.kill(true);
-        nodes(2, 3).forEach(voter -> restartAs(Server.GRANARY, voter));
-        simulation.network().heal();
-
-        assertThatTheReplicaIsNotElected();
-        assertThat(replica.inSync().latest()).isNull();
-    }
-
-    @Test
-    void aReplicaWithoutARecordTakesOverByOrder() {
-        start(3);
-        primary.appearAs(Server.PREVIOUS_RELEASE);
-        await(() -> replica.inSync().latest() == null);
-
-        simulation.ask(replica, new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED));
-        await(() -> leads(replica));
-        primary.appearAs(Server.GRANARY);
-        awaitWrite();
-    }
-
-    @Test
-    void anUpgradedPrimaryRevokesItsLoggedSetsBeforeItsFirstWrite() {
-        start(3);
-        long epoch = primary.view().myself().configEpoch();
-        primary.kill(true);
-        primary.disk().content(primary.disk().file().text().replaceAll("(insync=\\d+,\\w+),0,", "$1,1,").replaceAll(" crc32c \\S+", ""));
-        primary.start();
-        await(() -> stored() != null);
-
-        assertThat(nodes(2, 3)).anyMatch(voter -> voter.view().node(primary.id()).configEpoch() > epoch);
-        await(() -> !primary.disk().file().records().logged());
-        awaitWrite();
     }
 }

@@ -40,7 +40,6 @@ final class QuorumSimulationTest {
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         start(simulation, replicas, nodeTimeoutMs);
         Voting.begin(simulation);
-        Releases.begin(simulation);
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         promise.always();
         simulation.add(promise);
@@ -72,7 +71,6 @@ final class QuorumSimulationTest {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
         Voting.begin(simulation);
-        Releases.begin(simulation);
         simulation.nodes().forEach(node -> node.replication().durable(false));
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         promise.always();
@@ -110,7 +108,6 @@ final class QuorumSimulationTest {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
         Voting.begin(simulation);
-        Releases.begin(simulation);
         simulation.nodes().forEach(node -> node.replication().durable(false));
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         Clients clients = new Clients(simulation, promise);
