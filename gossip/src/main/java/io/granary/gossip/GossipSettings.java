@@ -9,8 +9,8 @@ package io.granary.gossip;
  * @param tlsCluster tls-cluster: the bus then announces the TLS port first
  * @param tlsReplication tls-replication: a replica reaches its primary at the TLS port
  * @param announceIp cluster-announce-ip, empty when others shall use the address that they see
- * @param hostname cluster-announce-hostname, {@code humanName} cluster-announce-human-nodename, {@code zone} availability-zone;
- *     empty when none
+ * @param hostname cluster-announce-hostname, {@code humanName} cluster-announce-human-nodename, {@code zone} availability-zone,
+ *     {@code machine} machine-name; empty when none
  * @param replicas the settings about replicas
  * @param promised whether {@code cluster-promise} is on, which each new member must be able to take over
  * @param witness {@code cluster-witness}
@@ -27,6 +27,7 @@ public record GossipSettings(
         String hostname,
         String humanName,
         String zone,
+        String machine,
         ReplicaSettings replicas,
         ClientAddress clientAddress,
         boolean promised,

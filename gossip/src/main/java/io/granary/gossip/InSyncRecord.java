@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-sync set of one shard, as the voters store it. A term has one primary, which gives its records increasing versions.
  *
- * @param members the nodes that have been in sync, until they are replaced or leave the shard
+ * @param members the nodes that may have acknowledged writes: those that have been in sync, until they are replaced or leave the
+ *     shard
  * @param set the members of which a majority, including the primary, has each acknowledged write after the floor. It is empty if the shard
  *     no longer has a write quorum
  * @param floor no write after this position was acknowledged without the set
@@ -31,11 +32,6 @@ public record InSyncRecord(String shard, long term, long version, Set<NodeId> me
 
     public boolean isClosed() {
         return set.isEmpty();
-    }
-
-    /** Whether a node that is only {@link Intact#RESTARTED} counts. */
-    public boolean trustsFiles() {
-        return members.size() > 2;
     }
 
     /** Whether these nodes are more than half of the set. */

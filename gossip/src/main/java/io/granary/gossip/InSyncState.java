@@ -1,6 +1,7 @@
 package io.granary.gossip;
 
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,12 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param latest the latest valid record that this node knows. The voters may not have stored it yet
  * @param copies what each Granary node of the shard, including this one, last reported about its data
  * @param unreachable on a primary, the nodes of the shard that it cannot reach on the bus
+ * @param colocated the other nodes of the shard that run on this node's machine
  * @param marked whether the nodes file may contain {@link Intact.Mark#SYNCED}. This node must then confirm only writes that are on its disk
  */
 public record InSyncState(
-        @Nullable InSyncRecord latest, Map<NodeId, Intact> copies, Map<NodeId, Unreachable> unreachable, boolean marked, Mandate mandate) {
+        @Nullable InSyncRecord latest, Map<NodeId, Intact> copies, Map<NodeId, Unreachable> unreachable, Set<NodeId> colocated,
+        boolean marked, Mandate mandate) {
 
-    public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), false, Mandate.NONE);
+    public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), Set.of(), false, Mandate.NONE);
 
     /**
      * What the state machine permits a primary with a write quorum to do.
@@ -22,11 +25,16 @@ public record InSyncState(
      * @param leads false while this node must not acknowledge any write
      * @param term the term in which this primary may propose records, or {@link ReplicationStatus#NO_EPOCH}
      * @param stored the last record of this term that a majority of the voters has stored
-     * @param forced whether an operator has forced the removal of the unreachable members
+     * @param forced whether an operator has forced a failover, and thereby given up the writes that only other members have
      */
     public record Mandate(boolean leads, long term, @Nullable InSyncRecord stored, boolean forced) {
 
         public static final Mandate NONE = new Mandate(false, ReplicationStatus.NO_EPOCH, null, false);
+    }
+
+    /** Whether only an operator may give up the acknowledged writes of a node. */
+    public boolean protectsWritesOf(NodeId node) {
+        return latest != null && latest.members().contains(node) && !mandate.forced();
     }
 
     /** Whether a node is in the set, and has caught up since its start. */

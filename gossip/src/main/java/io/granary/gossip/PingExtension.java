@@ -27,13 +27,16 @@ public sealed interface PingExtension {
 
     /** What the sender knows about slot owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
     sealed interface OfOwners extends PingExtension
-            permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage, InSyncRecord, Fence, Copy {}
+            permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage, InSyncRecord, Fence, Copy, Machine {}
 
     /** Each {@link InSyncRecord} of an earlier term is void. */
     record Fence(long term) implements OfOwners {}
 
     /** The sender's copy of the data of a shard. */
     record Copy(String shard, LogPosition position, Intact intact) implements OfOwners {}
+
+    /** The {@code machine-name} of the sender, which may be empty. Only the nodes of its shard get this. */
+    record Machine(String name) implements OfOwners {}
 
     /** The latest voter list that the sender knows. Each request and each reply contains it, unless it is {@link VoterList#FIRST}. */
     record KnownVoters(VoterList list) implements OfOwners {}

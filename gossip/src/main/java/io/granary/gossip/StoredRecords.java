@@ -6,6 +6,6 @@ import java.util.List;
  * What the nodes file says about in-sync sets.
  *
  * @param fence records of earlier terms are void
- * @param logged whether replicas may rely on in-sync sets that this primary has put into its replication log, as release 0.6 could
+ * @param strictMark whether {@link Intact.Mark#SAVED} covers each confirmed write in a shard of any size; false in files up to release 0.7
  */
-public record StoredRecords(long fence, Intact.Mark mark, boolean logged, List<InSyncRecord> records) {}
+public record StoredRecords(long fence, Intact.Mark mark, boolean strictMark, List<InSyncRecord> records) {}

@@ -32,7 +32,7 @@ public final class Fixtures {
             long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster,
             boolean tlsReplication, String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
         return new GossipSettings(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp,
-                hostname, humanName, zone, replicas, ClientAddress.NONE, false, false);
+                hostname, humanName, zone, "", replicas, ClientAddress.NONE, false, false);
     }
 
     public static GossipSettings onPort(int port, long nodeTimeoutMs, ReplicaSettings replicas) {
@@ -66,8 +66,8 @@ public final class Fixtures {
 
     private static GossipSettings changed(GossipSettings old, long timeoutMs, String zone, ReplicaSettings replicas, boolean witness) {
         return new GossipSettings(timeoutMs, old.requireFullCoverage(), old.port(), old.tlsPort(), old.busPort(), old.tlsCluster(),
-                old.tlsReplication(), old.announceIp(), old.hostname(), old.humanName(), zone, replicas, old.clientAddress(),
-                old.promised(), witness);
+                old.tlsReplication(), old.announceIp(), old.hostname(), old.humanName(), zone, old.machine(), replicas,
+                old.clientAddress(), old.promised(), witness);
     }
 
     /** The stamp of a message that is no reply. */

@@ -129,7 +129,8 @@ record Storage(
     /** Where the history stands, as a snapshot keeps it, or null; asked with all slots locked. */
     RdbOrigin.@Nullable ReplicationPoint replicationPoint() {
         return !history.hasHistory() ? null : new RdbOrigin.ReplicationPoint(
-                history.ids().id(), history.offset(), Math.max(0, history.lastDatabaseInFile()), history.ids().ancestors());
+                history.ids().id(), history.offset(), Math.max(0, history.lastDatabaseInFile()), history.ids().ancestors(),
+                history.committedOffset());
     }
 
     @Override

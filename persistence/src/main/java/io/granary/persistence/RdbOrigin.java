@@ -31,6 +31,8 @@ public record RdbOrigin(
 
     /** The name of a further such field: see {@link ReplicationPoint#ancestors}. */
     public static final String ANCESTORS = "granary-former-ids";
+    /** The name of a further such field: see {@link ReplicationPoint#committedOffset}. */
+    public static final String COMMITTED_OFFSET = "granary-committed-offset";
     /** The name of a further such field, which only a writer with compressed slots adds. */
     public static final String STORED_MEMORY = "granary-stored-mem";
 
@@ -48,12 +50,13 @@ public record RdbOrigin(
      * @param database the database that the log has selected at this offset, by its number in an RDB
      * @param ancestors the former IDs of the history, each with the first offset that it does not cover: {@code ID=1001,ID=52}; empty for
      *     none
+     * @param committedOffset the offset up to which a write quorum is known to have committed the log; 0 for none
      */
-    public record ReplicationPoint(String id, long offset, int database, String ancestors) {
+    public record ReplicationPoint(String id, long offset, int database, String ancestors, long committedOffset) {
 
         /** A position in a history without former IDs. */
         public ReplicationPoint(String id, long offset, int database) {
-            this(id, offset, database, "");
+            this(id, offset, database, "", 0);
         }
     }
 }

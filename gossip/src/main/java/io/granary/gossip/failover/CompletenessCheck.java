@@ -25,14 +25,16 @@ import org.jspecify.annotations.Nullable;
  * majority contains an intact node that is not ahead of it. A reply counts only if its request was sent after the old primary had lost its
  * lease.
  *
- * <p>FALLBACK. The node may also lead if all nodes of the shard have replied, and none is ahead. This is the only proof for a shard without
- * a record, and for a shard without slots, whose primary needs no lease.
+ * <p>If too few nodes are intact, the replies of the whole set suffice. No other node has confirmed a write after the floor.
+ *
+ * <p>FALLBACK. The node may also lead if all members have replied, and none is ahead. This is the only proof for a node below the floor, and
+ * for a shard without slots, whose primary needs no lease. Without a record, each node of the shard counts as a member.
  *
  * <p>REDIS AND VALKEY store config epochs, but no records. In a mixed cluster, each record therefore has its own config epoch
  * ({@code Leadership}), and a candidate uses its record only if the primary itself has sent it in its current config epoch.
  *
- * <p>ROLLED-BACK DIRECTORIES. A node that is only {@link Intact#RESTARTED} may still lack writes. It counts only in a shard with three or
- * more members, and only if no reachable node is ahead.
+ * <p>ROLLED-BACK DIRECTORIES. A node that is only {@link Intact#RESTARTED} may still lack writes. It counts only if no reachable node
+ * is ahead. A node that returns with such writes keeps them ({@code ForgottenReplicas}).
  */
 final class CompletenessCheck {
 
@@ -84,7 +86,7 @@ final class CompletenessCheck {
         if (record != null && !record.set().contains(state.myself.id)) {
             return "My master does not count me for cluster-write-quorum" + LOSS_ADVICE;
         }
-        if (record == null ? !primary.behind : !isIntact(record, state.myself, true) || !state.data.position().reaches(record.floor())) {
+        if (record == null ? !primary.behind : !isIntact(state.myself, true) || !state.data.position().reaches(record.floor())) {
             return "I was not in sync with my master (cluster-write-quorum)" + LOSS_ADVICE;
         }
         return mayBeAheadMessage(others(primary).filter(node -> !isReachable(node) || state.records.hasMore(node, state.myself))
@@ -131,7 +133,7 @@ final class CompletenessCheck {
     boolean isProven(Node primary) {
         Predicate<Node> hasReplied = node -> replied.contains(node)
                 && (node.copy != null || node.isForeign() || state.records.own() == null);
-        boolean knowsAll = listedMembers.stream().allMatch(id -> state.node(id) != null);
+        boolean knowsAll = listedMembers.stream().allMatch(id -> state.node(id) != null || !isMember(primary, id));
         if (!isRequired(primary) || (knowsAll ? provesCompleteness(primary, hasReplied) : provesByInSyncSet(primary, hasReplied))) {
             return true;
         }
@@ -153,9 +155,7 @@ final class CompletenessCheck {
     private void query(Node primary) {
         if (state.nowMs >= nextRetryMs) {
             nextRetryMs = state.nowMs + RETRY_INTERVAL_MS;
-            boolean queriesVoters = isSoleMember(record(primary));
-            Stream<Node> voters = state.voters.all().stream().filter(node -> queriesVoters && !replied.contains(node));
-            Stream.concat(others(primary), voters).distinct().map(Node::openLink).filter(Objects::nonNull).forEach(messages::probe);
+            others(primary).map(Node::openLink).filter(Objects::nonNull).forEach(messages::probe);
         }
     }
 
@@ -174,24 +174,28 @@ final class CompletenessCheck {
         if (!primary.ownsSlots() || !state.data.position().reaches(record.floor()) || (primary == state.myself && !noneAhead)) {
             return false;
         }
-        // With a set of one, no other node needs to have the writes. But a rolled-back nodes file may hide a later record.
-        if (isSoleMember(record) && noneAhead
-                && state.voters.isMajority(node -> node != state.myself && !node.isForeign() && hasReplied.test(node))) {
-            return true;
-        }
-        return !record.isMajority(id -> {
-            Node node = state.node(id);
-            return node == null || !isIntact(record, node, noneAhead) || !isNotAhead(node, hasReplied);
-        });
+        Predicate<NodeId> isNotAhead = id -> state.node(id) instanceof Node node && isNotAhead(node, hasReplied);
+        return (noneAhead && record.set().stream().allMatch(isNotAhead))
+                || !record.isMajority(id -> !(isNotAhead.test(id) && state.node(id) instanceof Node node && isIntact(node, noneAhead)));
     }
 
-    private boolean isSoleMember(@Nullable InSyncRecord record) {
-        return record != null && record.set().equals(Set.of(state.myself.id));
-    }
-
-    private boolean isIntact(InSyncRecord record, Node node, boolean noneAhead) {
+    private boolean isIntact(Node node, boolean noneAhead) {
         Intact intact = state.records.intact(node);
-        return intact == Intact.YES || (intact == Intact.RESTARTED && noneAhead && record.trustsFiles());
+        return intact == Intact.YES || (intact == Intact.RESTARTED && noneAhead);
+    }
+
+    /**
+     * Whether the record does not rule out that a node has the last copy of acknowledged writes. A primary that has never had a replica in
+     * its record may have one that runs Redis or Valkey, or that was about to join.
+     */
+    private boolean isMember(Node primary, NodeId id) {
+        InSyncRecord record = record(primary);
+        return record == null || record.members().size() == 1 || record.members().contains(id);
+    }
+
+    /** Whether a node has failed and is no member, such as one that a new node has replaced. Its data are never awaited. */
+    boolean isDispensable(Node primary, Node node) {
+        return node.isFailing() && !isReachable(node) && !isMember(primary, node.id);
     }
 
     private boolean isNotAhead(Node node, Predicate<Node> hasReplied) {
@@ -213,7 +217,7 @@ final class CompletenessCheck {
         return state.nodes().stream().filter(node -> node != state.myself).filter(node -> {
             boolean listed = (record != null && record.members().contains(node.id)) || listedMembers.contains(node.id);
             boolean hasLeft = node.copy != null && !node.copy.shard().equals(shard);
-            boolean matters = !node.isForeign() || primary == state.myself;
+            boolean matters = (!node.isForeign() || primary == state.myself) && !isDispensable(primary, node);
             return node == primary || (matters && (node.shard().equals(shard) || (listed && !hasLeft)));
         });
     }

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  * <li>A replica joins when it has caught up and is intact. With {@code cluster-write-quorum zones}, only replicas in other zones join.
  * <li>A new member replaces an absent one, so a shard has as many members as it has had nodes at one time.
- * <li>An unresponsive replica is removed. With three or more members, the set keeps two nodes, as with Kafka's
- *     {@code min.insync.replicas=2}: if all replicas stop responding together, the fault is probably on the primary's machine.
+ * <li>An unresponsive replica is removed, down to the primary alone, unless {@code min-replicas-to-write} requires it.
+ * <li>A replica on the primary's machine counts only while no replica elsewhere keeps up. Otherwise that machine would have a majority of
+ *     the set, and its loss would stop the shard.
  * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica keeps up. Otherwise it could be the only
  *     survivor with an acknowledged write, and no replica could be elected.
  * </ol>
@@ -53,7 +54,7 @@ final class InSyncPolicy {
         online.stream().filter(node -> context.isCaughtUp(node) && !isCatchingUp(node)).forEach(set::add);
         set.removeIf(node -> !mayCount(node));
         Set<NodeId> members = members(formerMembers, set);
-        int minReplicas = members.size() > 1 || context.countsOtherZones() ? 1 : 0;
+        int minReplicas = context.minReplicas() > 0 || context.countsOtherZones() ? 1 : 0;
         if (set.size() < minReplicas) {
             members.stream().filter(this::mayCount).forEach(set::add);
         }
@@ -66,12 +67,18 @@ final class InSyncPolicy {
         }
         // if writes would be rejected even without these replicas, they stay in the set, so that they remain eligible for election
         remove(set, context::isUnresponsive, Math.max(minReplicas, context.minReplicas()));
-        if (set.stream().anyMatch(node -> !has(node, NodeFlag.NOFAILOVER) && confirms(node))) {
-            set.removeIf(node -> has(node, NodeFlag.NOFAILOVER));
-        }
+        keepInReserve(set, state.colocated()::contains);
+        keepInReserve(set, node -> has(node, NodeFlag.NOFAILOVER));
         set.add(view.myself().id());
         members.addAll(set);
         return new Choice(members, set);
+    }
+
+    /** Removes some replicas while another one confirms writes. They remain members. */
+    private void keepInReserve(Set<NodeId> replicas, Predicate<NodeId> reserve) {
+        if (replicas.stream().filter(reserve.negate()).anyMatch(this::confirms)) {
+            replicas.removeIf(reserve);
+        }
     }
 
     /** The members other than the primary. */
@@ -79,7 +86,7 @@ final class InSyncPolicy {
         List<NodeId> joining = set.stream().filter(node -> !former.contains(node) && online.contains(node)).toList();
         Set<NodeId> members = new HashSet<>(joining);
         former.stream().filter(this::mayBeMember).forEach(members::add);
-        members.stream().filter(node -> !online.contains(node) && (!set.contains(node) || context.isUnresponsive(node))).sorted()
+        members.stream().filter(node -> context.isUnresponsive(node) || !(online.contains(node) || set.contains(node))).sorted()
                 .limit(joining.size()).toList().forEach(members::remove);
         return members;
     }

@@ -17,7 +17,9 @@ import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the stored in-sync sets with the bus, the nodes file and replication. */
@@ -49,15 +51,22 @@ public final class InSyncSets {
         if (stored != null) {
             state.records.learn(new PingExtension.Fence(stored.fence()));
             stored.records().forEach(state.records::learn);
-            integrity.restore(latest ? stored.mark() : Intact.Mark.NONE);
+            integrity.restore(latest && isMarkValid(stored) ? stored.mark() : Intact.Mark.NONE);
         } else if (state.nodes().size() > 1) {
             state.records.voidAll();
         }
     }
 
+    /** Up to release 0.7, a replica in a shard of two kept confirming writes after it had begun its final save. */
+    private boolean isMarkValid(StoredRecords stored) {
+        InSyncRecord record = state.records.own();
+        return stored.strictMark() || stored.mark() != Intact.Mark.SAVED || state.myself.isPrimary()
+                || (record != null && record.members().size() > 2);
+    }
+
     public @Nullable StoredRecords stored() {
         return !state.records.areUsed() ? null
-                : new StoredRecords(state.records.fence(), integrity.mark(), false, state.records.all());
+                : new StoredRecords(state.records.fence(), integrity.mark(), true, state.records.all());
     }
 
     /** Called when this node has loaded its data files. {@code cleanShutdown} says whether they are those of a clean shutdown. */
@@ -83,6 +92,7 @@ public final class InSyncSets {
                     case PingExtension.Fence fence -> state.records.learn(fence);
                     case InSyncRecord record -> onRecord(sender, record, header);
                     case PingExtension.Copy copy when newest -> onCopy(sender, copy, header);
+                    case PingExtension.Machine(String name) when newest -> sender.machine = name;
                     default -> { }
                 }
             }
@@ -169,7 +179,7 @@ public final class InSyncSets {
             return;
         }
         publishedChanges = state.changes();
-        InSyncState now = new InSyncState(state.records.own(), copies(), absent, integrity.isMarked(), mandate);
+        InSyncState now = new InSyncState(state.records.own(), copies(), absent, colocated(), integrity.isMarked(), mandate);
         if (!now.equals(published)) {
             published = now;
             state.out.addLast(new Output.InSyncChanged(now));
@@ -177,8 +187,21 @@ public final class InSyncSets {
     }
 
     private Map<NodeId, Intact> copies() {
-        return !state.records.areUsed() ? Map.of() : state.nodes().stream()
-                .filter(node -> node.shard().equals(state.myself.shard()) && !node.isForeign())
-                .collect(Collectors.toUnmodifiableMap(node -> node.id, state.records::intact));
+        return shard().collect(Collectors.toUnmodifiableMap(node -> node.id, state.records::intact));
+    }
+
+    /** Empty while a running node does not report its machine, as with the previous release, because it may be the only one elsewhere. */
+    private Set<NodeId> colocated() {
+        if (shard().anyMatch(node -> node.copy != null && node.machine == null && !node.isFailing())) {
+            return Set.of();
+        }
+        return shard().filter(node -> node != state.myself && node.sharesMachine(state.myself)).map(node -> node.id)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** The Granary nodes of this node's shard, if the cluster has records. */
+    private Stream<Node> shard() {
+        return !state.records.areUsed() ? Stream.empty()
+                : state.nodes().stream().filter(node -> node.shard().equals(state.myself.shard()) && !node.isForeign());
     }
 }

@@ -135,14 +135,16 @@ final class Leadership {
             }
         }
         if (state.failover.forced && (stored != null || state.myself.isReplica() || !state.settings.replicas().writeQuorum())
-                && !hasFailingMember()) {
+                && !hasMemberInEarlierTerm()) {
             state.failover.forced = false;
         }
     }
 
-    private boolean hasFailingMember() {
+    /** Such a member has yet to be removed, or to give up the writes that a forced failover has discarded. */
+    private boolean hasMemberInEarlierTerm() {
         InSyncRecord record = state.records.own();
-        return record != null && state.nodes().stream().anyMatch(node -> node.isFailing() && record.members().contains(node.id));
+        return record != null && state.nodes().stream().filter(node -> record.members().contains(node.id))
+                .anyMatch(node -> node.isFailing() || node.copy == null || node.copy.position().term() < term);
     }
 
     /** Called after every input. */

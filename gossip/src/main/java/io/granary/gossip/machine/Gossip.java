@@ -460,6 +460,7 @@ public final class Gossip {
         me.hostname = settings.hostname();
         me.humanName = settings.humanName();
         me.zone = settings.zone();
+        me.machine = settings.machine();
         me.witness = settings.witness();
         me.priority = settings.replicas().priority();
         me.clientAddress = settings.clientAddress();

@@ -38,6 +38,9 @@ public final class Node {
     /** Its availability zone, empty when unknown. */
     public String zone = "";
 
+    /** Its {@code machine-name}, which may be empty; null until the node has reported it. */
+    public @Nullable String machine;
+
     public int priority = ReplicaPriority.DEFAULT;
 
     /** Its primary, null for a primary and for a replica whose primary is not known. */
@@ -300,6 +303,11 @@ public final class Node {
     /** Whether both nodes are known to be in the same availability zone. */
     public boolean sharesZone(Node other) {
         return !zone.isEmpty() && zone.equals(other.zone);
+    }
+
+    /** Whether both nodes are known to run on the same machine. An address stands for a machine without a name. */
+    public boolean sharesMachine(Node other) {
+        return machine != null && machine.equals(other.machine) && (!machine.isEmpty() || ip.equals(other.ip));
     }
 
     /** See {@link #gain}. */

@@ -311,6 +311,9 @@ public final class BusDecoder {
             case BusLayout.EVENT_INTEREST -> {
                 return new PingExtension.EventInterest(measuredText(in, from, to, "an interest in events"));
             }
+            case BusLayout.MACHINE -> {
+                return new PingExtension.Machine(measuredText(in, from, to, "a machine name"));
+            }
             case BusLayout.SHARED_VERSION -> {
                 return new PingExtension.SharedVersion(measuredText(in, from, to, "a version"));
             }

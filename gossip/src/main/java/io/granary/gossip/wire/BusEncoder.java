@@ -96,6 +96,7 @@ public final class BusEncoder {
             case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM_BYTES;
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
             case PingExtension.EventInterest interest -> Integer.BYTES + interest.names().length();
+            case PingExtension.Machine machine -> Integer.BYTES + machine.name().length();
             case PingExtension.SharedVersion shared -> Integer.BYTES + shared.version().length();
         };
     }
@@ -191,6 +192,7 @@ public final class BusEncoder {
                 case PingExtension.ReturnedClaim claim -> putClaim(out, claim);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
                 case PingExtension.EventInterest(String names) -> putMeasured(out, names);
+                case PingExtension.Machine(String name) -> putMeasured(out, name);
                 case PingExtension.SharedVersion(String version) -> putMeasured(out, version);
             }
             out.position(start + length);
@@ -253,6 +255,7 @@ public final class BusEncoder {
             case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM;
             case PingExtension.Granted _ -> BusLayout.GRANTED;
             case PingExtension.EventInterest _ -> BusLayout.EVENT_INTEREST;
+            case PingExtension.Machine _ -> BusLayout.MACHINE;
             case PingExtension.SharedVersion _ -> BusLayout.SHARED_VERSION;
         };
     }

@@ -126,6 +126,9 @@ final class BusLayout {
     /** "Gt". The extension contains the length of the text, and the text. */
     static final int SHARED_VERSION = 0x4774;
 
+    /** The extension contains the length of a name, and the name. */
+    static final int MACHINE = 0x47a0;
+
     /** The extension contains a node ID. */
     static final int SHARD_MEMBER = 0x477e;
 

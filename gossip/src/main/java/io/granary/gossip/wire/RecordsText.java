@@ -20,10 +20,13 @@ import java.util.stream.Stream;
  *
  * <pre>
  * record   shard/term/version/members/set/term of the floor/offset of the floor     members and set are id+id+...
- * stored   fence,MARK,logged,record,record,...                                      logged is 0 or 1
+ * stored   fence,MARK,format,record,record,...                                      the format is 2, or in older files 0 or 1
  * </pre>
  */
 public final class RecordsText {
+
+    /** Release 0.7 accepts any number here, and takes a new config epoch unless it is 0. */
+    private static final int STRICT_MARK = 2;
 
     private RecordsText() {}
 
@@ -33,7 +36,7 @@ public final class RecordsText {
     }
 
     public static String of(StoredRecords stored) {
-        return stored.fence() + "," + stored.mark() + "," + (stored.logged() ? 1 : 0) + ","
+        return stored.fence() + "," + stored.mark() + "," + (stored.strictMark() ? STRICT_MARK : 0) + ","
                 + stored.records().stream().map(RecordsText::of).collect(Collectors.joining(","));
     }
 
@@ -49,7 +52,7 @@ public final class RecordsText {
 
     public static StoredRecords stored(String text) {
         String[] parts = parts(text, ",", 4);
-        return new StoredRecords(number(parts[0]), Intact.Mark.valueOf(parts[1]), number(parts[2]) != 0,
+        return new StoredRecords(number(parts[0]), Intact.Mark.valueOf(parts[1]), number(parts[2]) >= STRICT_MARK,
                 parts[3].isEmpty() ? List.of() : Stream.of(parts[3].split(",", -1)).map(RecordsText::record).toList());
     }
 

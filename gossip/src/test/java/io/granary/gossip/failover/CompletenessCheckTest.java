@@ -32,12 +32,14 @@ import org.junit.jupiter.api.Test;
 final class CompletenessCheckTest {
 
     private static final long EPOCH = 7;
+    private static final NodeId UNKNOWN = new NodeId("e".repeat(40));
 
     private final Subject subject = Subject.fresh();
     private final Peer primary = new Peer(subject, 'a');
     private final Peer second = new Peer(subject, 'b');
     private final Peer third = new Peer(subject, 'c');
     private final Peer sibling = new Peer(subject, 'd');
+    private Set<NodeId> members = Set.of(primary.id, me(), sibling.id);
     private long sequence;
 
     /** Three primaries. The subject and {@code sibling} are replicas of the first one. */
@@ -74,7 +76,7 @@ final class CompletenessCheckTest {
     private void replicated(NodeId... replicas) {
         subject.give(new Input.Replicated(new ReplicationStatus(100, EPOCH, 0, true, true)));
         Set<NodeId> set = Stream.concat(Stream.of(primary.id), Stream.of(replicas)).collect(Collectors.toSet());
-        InSyncRecord record = new InSyncRecord(shard(), EPOCH, 1, Set.of(primary.id, me(), sibling.id), set, new LogPosition(EPOCH, 10));
+        InSyncRecord record = new InSyncRecord(shard(), EPOCH, 1, members, set, new LogPosition(EPOCH, 10));
         stamp(primary, 1);
         primary.heartbeat(primary.ourLink, MessageType.PONG, List.of(), List.of(record, copy(100, Intact.YES)));
         answers(50, 0, Intact.YES);
@@ -192,13 +194,24 @@ final class CompletenessCheckTest {
 
     @Test
     void aCandidateWaitsForAnUnknownMemberThatItsPrimaryNames() {
+        members = Set.of(primary.id, me(), sibling.id, UNKNOWN);
+        standsWhileItsPrimaryNamesAnUnknownNode();
+        assertFalse(leads());
+    }
+
+    @Test
+    void aCandidateDoesNotWaitForAnUnknownNodeThatIsNoMember() {
+        standsWhileItsPrimaryNamesAnUnknownNode();
+        assertTrue(leads());
+    }
+
+    private void standsWhileItsPrimaryNamesAnUnknownNode() {
         replicated();
         primaryIsBehind(0);
         isElected();
-        primary.heartbeat(primary.link, MessageType.PONG, List.of(), List.of(new PingExtension.ShardMember(new NodeId("e".repeat(40)))));
+        primary.heartbeat(primary.link, MessageType.PONG, List.of(), List.of(new PingExtension.ShardMember(UNKNOWN)));
         answers(50, asked(), Intact.NO);
         primaryIsBehind(asked());
-        assertFalse(leads());
     }
 
     private void primaryIsBehind(long ping) {

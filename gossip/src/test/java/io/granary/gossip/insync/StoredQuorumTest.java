@@ -9,7 +9,6 @@ import io.granary.gossip.Input;
 import io.granary.gossip.Intact;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
-import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
 import java.util.HashMap;
@@ -42,7 +41,7 @@ final class StoredQuorumTest {
 
     private InSyncState state() {
         InSyncRecord stored = latest.term() == TERM ? latest : null;
-        return new InSyncState(latest, copies, Map.of(), false, new InSyncState.Mandate(true, TERM, stored, false));
+        return new InSyncState(latest, copies, Map.of(), Set.of(), false, new InSyncState.Mandate(true, TERM, stored, false));
     }
 
     private void inherit(Set<NodeId> members, NodeId... set) {
@@ -138,15 +137,23 @@ final class StoredQuorumTest {
     }
 
     @Test
-    void threeMembersKeepTwoCopiesUntilOneIsForgotten() {
+    void theSetFollowsTheLiveNodes() {
         lead(Set.of(me, first, second), me, first);
         log.silent.add(first);
         update();
-        assertThat(log.submitted).isEmpty();
 
-        primary.ask(new OperatorRequest.Forget(second.hex()));
-        update();
         assertThat(store().set()).containsOnly(me);
+    }
+
+    @Test
+    void minReplicasToWriteKeepsASecondCopy() {
+        log.minReplicas = 1;
+        lead(Set.of(me, first, second), me, first);
+        log.silent.add(first);
+        update();
+
+        assertThat(log.submitted).isEmpty();
+        assertThat(quorum.awaits(first)).isTrue();
     }
 
     @Test

@@ -123,13 +123,14 @@ final class InSyncSetTest extends OnQuorumCluster {
     }
 
     @Test
-    void theFilesOfOneOfTwoMembersProveNothing() {
+    void theFilesOfOneOfTwoMembersCount() {
         start(3);
         awaitStored(2);
         primary.kill(true);
         restart(replica);
 
-        assertThatTheReplicaIsNotElected();
+        await(() -> leads(replica));
+        awaitWrite();
     }
 
     @Test

@@ -78,6 +78,7 @@ final class BusCodecTest {
                 new BusMessage.Heartbeat(MessageType.PONG, header, List.of(), List.of(
                         new PingExtension.EventInterest("c\0\1\0p\u00ff"),
                         new PingExtension.SharedVersion("c0ffee"),
+                        new PingExtension.Machine("rack-7"),
                         new PingExtension.VotingShards(-7),
                         new PingExtension.ShardOf(ONE, TWO.hex()),
                         new PingExtension.Vouched(),

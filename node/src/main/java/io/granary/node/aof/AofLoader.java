@@ -5,6 +5,7 @@ import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
+import io.granary.node.replication.CommitNotice;
 import io.granary.node.replication.Replication;
 import io.granary.node.snapshot.LoadNotice;
 import io.granary.node.snapshot.LoadProgress;
@@ -68,6 +69,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     /** What the base file says about the history that the files continue. */
     private String ancestors = "";
     private long offset = -1;
+    private long committedOffset;
     /** Whether more commands can be appended to the last file. */
     private boolean resumable;
     private long errors;
@@ -129,7 +131,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
             client.close();
         }
         log.notice(String.format(Locale.ROOT, "DB loaded from append only file: %.3f seconds", seconds(start)));
-        return historyId == null ? null : new ReplicationPoint(historyId, offset, client.database(), ancestors);
+        return historyId == null ? null : new ReplicationPoint(historyId, offset, client.database(), ancestors, committedOffset);
     }
 
     /** Whether more commands can be appended to the last file, because it contains the offset of its end. */
@@ -206,6 +208,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
                 historyId = loaded.replication().id();
                 offset = loaded.replication().offset();
                 ancestors = loaded.replication().ancestors();
+                committedOffset = loaded.replication().committedOffset();
                 if (loaded.replication().database() != client.database()) {
                     // the next file selects it too, unless a loss of power has taken its first lines
                     ofLog = false;
@@ -328,6 +331,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
 
     @Override
     public long asked(Request request) {
+        committedOffset = Math.max(committedOffset, CommitNotice.offsetIn(request));
         return 0;
     }
 

@@ -22,6 +22,7 @@ final class LogCopy {
     private final LogReader from;
     private final long begin;
     private final String ancestors;
+    private final long committedOffset;
     private final int database;
     private final boolean continues;
     /** Bytes that were read from the log and not written yet. They end at the position of {@link #from}. */
@@ -48,6 +49,7 @@ final class LogCopy {
         this.continues = continues;
         begin = from.offset();
         ancestors = log.ids().ancestors();
+        committedOffset = log.committedOffset();
     }
 
     /** From any thread. */
@@ -62,7 +64,7 @@ final class LogCopy {
 
     /** The replication ID and offset at which the file begins or continues. From any thread. */
     ReplicationPoint point() {
-        return new ReplicationPoint(historyId, begin, Math.max(0, database), ancestors);
+        return new ReplicationPoint(historyId, begin, Math.max(0, database), ancestors, committedOffset);
     }
 
     /** Whether the history of this copy has ended. From any thread. */

@@ -60,6 +60,7 @@ final class ClusterSettings {
                 text("cluster-announce-hostname"),
                 text("cluster-announce-human-nodename"),
                 text("availability-zone"),
+                text("machine-name"),
                 replicas(),
                 new ClientAddress(text("cluster-announce-client-ipv4"), text("cluster-announce-client-ipv6"),
                         (int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),

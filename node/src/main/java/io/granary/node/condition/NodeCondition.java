@@ -171,7 +171,7 @@ public final class NodeCondition {
         FollowedServer source = followed;
         return !restrictions.isActive(row) ? null : switch (row) {
             case AOF_FAILED -> unwritten;
-            case NO_QUORUM, FEW_REPLICAS -> lacksReplicas() && !diskFails() ? row.error() : null;
+            case NO_QUORUM, FEW_REPLICAS, ABSENT_REPLICAS -> lacksReplicas() && !diskFails() ? row.error() : null;
             case FOLLOWING -> source != null && source.covers(server) ? source.refusal() : null;
             case EMPTIED, ASYNC_LOADING -> loading() ? null : row.error();
             default -> row.error();
@@ -298,8 +298,8 @@ public final class NodeCondition {
     /** Whether clients may not write because too few replicas are in sync: {@code min-replicas-to-write}. */
     public boolean lacksReplicas() {
         // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
-        return (restrictions.isActive(Restriction.FEW_REPLICAS) || restrictions.isActive(Restriction.NO_QUORUM))
-                && !restrictions.isActive(Restriction.FAILOVER) && !replica;
+        return (restrictions.isActive(Restriction.FEW_REPLICAS) || restrictions.isActive(Restriction.ABSENT_REPLICAS)
+                || restrictions.isActive(Restriction.NO_QUORUM)) && !restrictions.isActive(Restriction.FAILOVER) && !replica;
     }
 
     // ---- what replies promise ----

@@ -46,6 +46,8 @@ public enum Restriction {
     AOF_FAILED(NODE, Scope.WRITES_AND_PING, REFUSE, REFUSE, null),
     /** Fewer replicas than {@code min-replicas-to-write} are in sync. */
     FEW_REPLICAS(NODE, Scope.WRITES, REFUSE, REFUSE, Errors.NO_REPLICAS),
+    /** As {@link #FEW_REPLICAS}, but a write quorum waits for these replicas to return. See {@link #NO_QUORUM}. */
+    ABSENT_REPLICAS(NODE, Scope.WRITES, REFUSE, WAIT, Errors.NO_REPLICAS),
     /** This node is a read-only replica. */
     READ_ONLY(SLOT_LOCK, Scope.WRITES, REFUSE, MOVE, Errors.READ_ONLY),
     /** The data are a copy of an external server. The error names it. */

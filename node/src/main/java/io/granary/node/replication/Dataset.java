@@ -185,6 +185,7 @@ public final class Dataset {
         }
         replay(point.id(), point.offset());
         history.inherit(point.ancestors());
+        history.committedUpTo(point.committedOffset());
         history.select(point.database());
         if (!replica) {
             history.lead(ids.from(point.offset(), behind ? ids.epochOf(point.id(), point.offset()) : ids.configEpoch()));
@@ -401,6 +402,7 @@ public final class Dataset {
     private void follow(@Nullable ReplicationPoint point, SlotSet ownedSlots, Handshake.Step.FullSync place) {
         history.follow(idsOf(point, place), place.offset());
         history.select(point == null ? 0 : point.database());
+        history.committedUpTo(point == null ? 0 : point.committedOffset());
         synced = true;
         files.replaced();
         onSwap.forEach(told -> told.accept(ownedSlots));

@@ -55,14 +55,16 @@ public final class Handshake {
      * @param identity the replica's node ID, a colon and the ID of its session; empty outside a cluster
      * @param databases how many databases of the cluster the replica has; 1 outside a cluster
      * @param keepsData whether a full sync must not replace writes that the primary has forgotten
+     * @param committedOffset see {@link ReplicationLog#committedOffset}
      * @param codec the strongest one that the replica accepts for a snapshot; null for none
      */
     public record Introduction(
-            Login login, int port, String announcedHost, String identity, int databases, boolean keepsData, @Nullable Codec codec) {
+            Login login, int port, String announcedHost, String identity, int databases, boolean keepsData, long committedOffset,
+            @Nullable Codec codec) {
 
         /** Outside a cluster. */
         public Introduction(Login login, int port, String announcedHost) {
-            this(login, port, announcedHost, "", 1, false, null);
+            this(login, port, announcedHost, "", 1, false, 0, null);
         }
     }
 
@@ -203,6 +205,9 @@ public final class Handshake {
             words.addAll(List.of("capa", capability(introduction.codec())));
         }
         ask(requests, Question.CAPA, RequestEncoder.encode(words.toArray(String[]::new)));
+        if (introduction.committedOffset() > 0) {
+            ask(requests, Question.CAPA, RequestEncoder.encode("REPLCONF", "capa", "committed:" + introduction.committedOffset()));
+        }
         if (nodeId != null) {
             ask(requests, Question.NODE_ID, identification.request());
         }

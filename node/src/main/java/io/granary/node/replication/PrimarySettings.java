@@ -63,13 +63,13 @@ final class PrimarySettings {
      *
      * @param session a random ID that stays the same while this process follows the same primary
      */
-    Handshake.Introduction introduction(String session, boolean keepsData) {
+    Handshake.Introduction introduction(String session, boolean keepsData, long committedOffset) {
         int own = encrypted.value() && tlsPort.value() != 0 ? tlsPort.intValue() : port.intValue();
         int shown = announcedPort.value() != 0 ? announcedPort.intValue() : own;
         String node = nodeId.get();
         return new Handshake.Introduction(
                 Login.of(configuration), shown, announcedHost.value(), node.isEmpty() ? "" : node + ":" + session,
-                node.isEmpty() ? 1 : databases.intValue(), keepsData, codecs.replication());
+                node.isEmpty() ? 1 : databases.intValue(), keepsData, committedOffset, codecs.replication());
     }
 
     String nodeId() {

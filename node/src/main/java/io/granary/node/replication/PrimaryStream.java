@@ -174,6 +174,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     @Override
     public long asked(Request request) {
         ackRequested = true;
+        history.committedUpTo(CommitNotice.offsetIn(request));
         return 0;
     }
 

@@ -1,7 +1,6 @@
 package io.granary.node.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicationStatus;
@@ -204,12 +203,12 @@ public final class Replication implements AutoCloseable {
     }
 
     /**
-     * Whether an offset that was read before this call may be acknowledged. Among three members, the files of an orderly shutdown must
-     * have each write that this replica has confirmed.
+     * Whether an offset that was read before this call may be acknowledged. The files of a graceful shutdown must have each write that
+     * this replica has confirmed for a write quorum.
      */
     boolean mayConfirm() {
-        InSyncRecord record = ending && !inSync.marked() ? inSync.latest() : null;
-        return record == null || !record.trustsFiles();
+        InSyncState now = inSync;
+        return !ending || now.marked() || now.latest() == null;
     }
 
     /** What the cluster knows of the in-sync set of this shard. */

@@ -183,7 +183,8 @@ final class ReplicationClient {
                 closed.complete(null);
                 return;
             }
-            Handshake handshake = new Handshake(settings.introduction(session, dataset.hasPromisedData()), psyncRequest(), nodeId);
+            Handshake handshake = new Handshake(
+                    settings.introduction(session, dataset.hasPromisedData(), dataset.history().committedOffset()), psyncRequest(), nodeId);
             next = new PrimaryLink(this, replication, connector, handshake, settings::timeoutMs, log);
             link = next;
         }

@@ -59,6 +59,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     private volatile ReplicationIds ids;
     /** Written by {@link #publish} after the bytes. Reads are volatile. */
     private volatile long offset;
+    private volatile long committedOffset;
 
     /** How many histories were given up. A reader of an older history reads nothing more. */
     private volatile int generation;
@@ -156,6 +157,16 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** Sets the selected database by its number in files. The stream continues there. */
     void select(int databaseInFile) {
         appendRaw(MemorySegment.NULL, 0, 0, DatabaseNumbers.fromFile(databaseInFile, clustered));
+    }
+
+    /** The offset up to which this node knows that a write quorum has committed the history; 0 if it knows none. */
+    public long committedOffset() {
+        return Math.min(committedOffset, offset);
+    }
+
+    /** Records the offset of a {@link CommitNotice}, from the one thread that sends, receives or loads them. */
+    public void committedUpTo(long end) {
+        committedOffset = Math.max(committedOffset, end);
     }
 
     /** Bytes of memory that the history takes. */
@@ -278,6 +289,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         try {
             // before a new offset is published, so that no reader looks for it in a block of the old history
             generation++;
+            committedOffset = 0;
             blocks.drop();
             formerDatabase = Effects.NO_DATABASE;
             if (ends != null) {

@@ -26,6 +26,7 @@ final class RdbFacts {
     private @Nullable String replicationId;
     private String ancestors = "";
     private long offset = NONE;
+    private long committedOffset;
     private long streamDatabase = NONE;
     private long sourceVersion;
     private long usedMemory = NONE;
@@ -47,6 +48,7 @@ final class RdbFacts {
                 }
             }
             case RdbOrigin.ANCESTORS -> ancestors = ancestors(value);
+            case RdbOrigin.COMMITTED_OFFSET -> committedOffset = Math.max(0, number(text));
             case RdbOrigin.OWNED_SLOTS -> ownedSlots = slots(value);
             default -> {
                 // the field is of no use here
@@ -117,6 +119,6 @@ final class RdbFacts {
     @Nullable ReplicationPoint replication() {
         String id = replicationId;
         return id != null && offset != NONE && streamDatabase >= 0 && streamDatabase <= Integer.MAX_VALUE
-                ? new ReplicationPoint(id, offset, (int) streamDatabase, ancestors) : null;
+                ? new ReplicationPoint(id, offset, (int) streamDatabase, ancestors, committedOffset) : null;
     }
 }

@@ -68,7 +68,7 @@ final class BusNode implements AutoCloseable {
     static GossipSettings settings(long nodeTimeoutMs, int port, int busPort, boolean witness) {
         ReplicaSettings replicas = new ReplicaSettings(10, false, 1, true, 10_000, false, "", ReplicaPriority.DEFAULT, false, false);
         return new GossipSettings(
-                nodeTimeoutMs, true, port, 0, busPort, false, false, "", "", "", "", replicas, ClientAddress.NONE, false, witness);
+                nodeTimeoutMs, true, port, 0, busPort, false, false, "", "", "", "", "", replicas, ClientAddress.NONE, false, witness);
     }
 
     static BusNode start(Path directory, int busPort, long nodeTimeoutMs) throws IOException {

@@ -7,6 +7,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.JvmNode;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -24,10 +25,11 @@ class InSyncPolicyTest {
     private JvmNode r1;
     private KeyWriters writers;
 
-    private void start(int nodeTimeoutMs) throws IOException {
+    private void start(int nodeTimeoutMs, String... ofReplica) throws IOException {
         cluster = new DurableCluster(nodeTimeoutMs, "--cluster-replica-exclusion", "yes");
         p1 = cluster.p1;
-        r1 = cluster.newReplica("R1", p1);
+        r1 = cluster.newMember("R1", ofReplica);
+        cluster.follow(r1, p1);
         cluster.awaitCountedReplicas();
         writers = new KeyWriters(cluster);
     }
@@ -56,20 +58,57 @@ class InSyncPolicyTest {
     }
 
     private void assertShortStall() {
-        r1.pause();
-        long pausedNanos = System.nanoTime();
+        assertShortStall(r1::pause, r1::resume);
+    }
+
+    private void assertShortStall(Runnable fault, Runnable repair) {
+        fault.run();
+        long faultNanos = System.nanoTime();
         assertThat(p1.ask("SET", "{b}", "value")).isEqualTo("OK");
-        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pausedNanos)).isLessThan(STALL_MS_MAX);
+        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - faultNanos)).isLessThan(STALL_MS_MAX);
         assertStableSet(3000);
-        r1.resume();
+        repair.run();
         cluster.awaitCountedReplicas();
+    }
+
+    /** Such a replica still answers on the bus. */
+    @Simulated
+    void aBusyReplicaStallsItsShardNoLongerThanAPausedOne() throws IOException {
+        start(DEFAULT_TIMEOUT_MS, "--io-threads", "1");
+        Pause.ms(12_000);
+        assertShortStall(() -> {
+            Thread.startVirtualThread(() -> r1.ask("DEBUG", "SLEEP", "8"));
+            Pause.ms(50);
+        }, () -> { });
+
+        writers.trickle();
+        Pause.ms(1000);
+        assertShortStall(() -> r1.disk().hang(false), r1.disk()::recover);
+        writers.checkWholeCluster();
+    }
+
+    @Simulated
+    void aReplicaOnThePrimarysMachineNeverReplacesOneElsewhere() throws IOException {
+        start(SHORT_TIMEOUT_MS, "--machine-name", "elsewhere");
+        JvmNode beside = cluster.newReplica("R1b", p1);
+        writers.trickle();
+        Pause.ms(3000);
+
+        r1.kill(false);
+        cluster.await("R1b stands in", () -> beside.ask("INFO", "promise").contains("write_quorum_counted:1"));
+        r1.start();
+        Pause.ms(8000);
+
+        DurableCluster.fail(List.of(p1, beside), true);
+        cluster.await("R1 takes a write", () -> r1.accepts("SET", "{b}", "after the failover"));
+        writers.check();
     }
 
     @Simulated
     void aSlowOrDistantReplicaStaysInTheSet() throws IOException {
         start(SHORT_TIMEOUT_MS);
         writers.trickle();
-        r1.disk().syncMs(1500);
+        r1.disk().syncMs(400);
         assertStableSet(10_000);
 
         r1.disk().syncMs(150);

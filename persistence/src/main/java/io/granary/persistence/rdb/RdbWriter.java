@@ -113,6 +113,9 @@ public final class RdbWriter implements SnapshotWriter {
             if (!point.ancestors().isEmpty()) {
                 auxiliary(RdbOrigin.ANCESTORS, point.ancestors());
             }
+            if (point.committedOffset() > 0) {
+                auxiliary(RdbOrigin.COMMITTED_OFFSET, point.committedOffset());
+            }
         }
         auxiliary("aof-base", origin.aofBase() ? 1 : 0);
         if (origin.sourceVersion() > 0) {

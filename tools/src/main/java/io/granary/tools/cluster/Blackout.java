@@ -13,8 +13,6 @@ import java.util.Optional;
  */
 public record Blackout(boolean resumes, String text) {
 
-    /** In a smaller shard, a restarted node does not vouch for its data. */
-    private static final int MEMBERS_MIN = 3;
     private static final String WAIT = "; if a data node stays down, its shard waits for an operator. ";
 
     /** Empty without a write quorum, and while a primary does not answer. */
@@ -30,13 +28,11 @@ public record Blackout(boolean resumes, String text) {
     private static Blackout of(Survival survival, List<List<NodeReport>> shards) {
         if (shards.stream().flatMap(List::stream).anyMatch(node -> Durability.of(node) != Durability.DISK)) {
             return new Blackout(false, "can lose writes" + WAIT + "To avoid both, use appendonly yes and appendfsync always"
-                    + (shards.stream().allMatch(shard -> shard.size() >= MEMBERS_MIN) ? "" : ", with two replicas per shard"));
+                    + (shards.stream().allMatch(shard -> shard.size() > 1) ? "" : ", with a replica in each shard"));
         }
         String kept = "loses no acknowledged write";
-        if (shards.stream().anyMatch(shard -> shard.stream().filter(Blackout::restartsIntact).count() < MEMBERS_MIN)) {
-            return new Blackout(false, kept + WAIT + "To avoid this, each shard needs two in-sync replicas"
-                    + (shards.stream().allMatch(shard -> shard.size() == 1 || !shard.getFirst().info().text("in_sync_set").isEmpty())
-                            ? "" : ", and each node Granary 0.6 or later"));
+        if (shards.stream().anyMatch(shard -> shard.stream().filter(Blackout::restartsIntact).count() < 2)) {
+            return new Blackout(false, kept + WAIT + "To avoid this, each shard needs an in-sync replica");
         }
         return survival.survived().isEmpty() ? new Blackout(false, kept + "; service may not resume until all nodes are back")
                 : new Blackout(true, kept + "; service resumes even if one " + survival.survived().getLast() + " stays down");

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -142,11 +143,19 @@ public final class ClusterPromise {
         return counted(primary) < 0 ? survey.replicasOf(primary) : counting(primary, survey.replicasOf(primary), zones);
     }
 
-    /** The replicas that count for a write quorum once all are in sync. One that never fails over counts only if no other one does. */
+    /**
+     * The replicas that count for a write quorum once all are in sync. A replica on the primary's machine, or one that never fails over,
+     * counts only if no other one does.
+     */
     static List<NodeReport> counting(NodeReport primary, List<NodeReport> replicas, boolean zones) {
         List<NodeReport> able = replicas.stream().filter(replica -> replica.isGranary() && (!zones || isInOtherZone(replica, primary)))
                 .toList();
-        return able.stream().allMatch(Outage::abstains) ? able : able.stream().filter(replica -> !Outage.abstains(replica)).toList();
+        String machine = primary.location().host();
+        return withoutReserve(withoutReserve(able, replica -> replica.location().host().equals(machine)), Outage::abstains);
+    }
+
+    private static List<NodeReport> withoutReserve(List<NodeReport> replicas, Predicate<NodeReport> reserve) {
+        return replicas.stream().allMatch(reserve) ? replicas : replicas.stream().filter(reserve.negate()).toList();
     }
 
     private long inSync(NodeReport primary) {
@@ -173,6 +182,11 @@ public final class ClusterPromise {
 
     /** Why the promise would make a primary refuse all writes if it had only these replicas; empty if it would not. */
     Optional<String> refusedWrites(NodeReport primary, List<NodeReport> replicas) {
+        long required = Outage.replicasToWrite(primary);
+        if (counted(primary) >= 0 && replicas.size() < required) {
+            return Optional.of("with min-replicas-to-write " + required + ", " + primary.address() + " takes no write with "
+                    + Phrases.count(replicas.size(), "replica", "replicas") + ". Add one first, or lower the setting");
+        }
         return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary))
                 ? Optional.empty()
                 : Optional.of("with the promise zones, " + primary.address()

@@ -92,8 +92,6 @@ public final class Forecast {
         fields.put("master_link_status", "up");
         fields.put("write_quorum_counted", counting.contains(role.node) ? "1" : "0");
         fields.put("write_quorum_replicas", Integer.toString(quorum == Quorum.NO ? -1 : counting.size()));
-        fields.put("in_sync_members",
-                Stream.concat(Stream.of(role.primary), replicas.stream()).map(NodeReport::id).collect(Collectors.joining(",")));
         return new InfoText(fields);
     }
 

@@ -182,9 +182,6 @@ final class Outage {
             return Optional.of(new Harm(refusal + "because of min-replicas-to-write", oneMoreReplica(primary)));
         }
         long counted = ClusterPromise.counted(primary);
-        if (counted > 0 && left.size() == 1 && hasSeveralReplicas(primary)) {
-            return Optional.of(new Harm(refusal + "without a second copy", oneMoreReplica(primary)));
-        }
         // a new primary begins by waiting for all replicas that its predecessor has counted
         if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
             return Optional.of(new Harm(refusal + "while it waits for a silent replica",
@@ -193,18 +190,8 @@ final class Outage {
         return Optional.empty();
     }
 
-    /** With a write quorum, such a shard keeps two copies of each write. A node that is down is still a member. */
-    private boolean hasSeveralReplicas(NodeReport primary) {
-        String members = primary.info().text("in_sync_members");
-        if (!members.isEmpty()) {
-            return members.split(",").length > 2;
-        }
-        // without a stored set, a successor does not know the excluded replicas
-        return !isLost(primary) && survey.reports().stream().filter(node -> node.follows(primary)).count() > 1;
-    }
-
     /** Other servers and earlier releases only show whether there is such a limit. */
-    private static long replicasToWrite(NodeReport primary) {
+    static long replicasToWrite(NodeReport primary) {
         return primary.info().number("min_slaves_good_slaves") < 0 ? 0 : Math.max(1, primary.info().number("min_replicas_to_write"));
     }
 

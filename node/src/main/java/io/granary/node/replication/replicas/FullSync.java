@@ -66,7 +66,8 @@ abstract class FullSync implements ChunkSink {
         for (int i = 0; i < links.size(); i++) {
             places.add(log.reader(offset));
         }
-        cut = new RdbOrigin.ReplicationPoint(log.ids().id(), offset, Math.max(0, log.databaseInFile()), log.ids().ancestors());
+        cut = new RdbOrigin.ReplicationPoint(log.ids().id(), offset, Math.max(0, log.databaseInFile()), log.ids().ancestors(),
+                log.committedOffset());
         replicas.syncBegins();
         return cut;
     }

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 
 /**
  * Counts the replicas that are in sync, and refuses writes if there are too few: {@code min-replicas-to-write}. Just after a failover,
- * writes wait instead, because the other nodes of the shard are about to connect.
+ * writes wait instead, because the other nodes of the shard are about to connect. With a write quorum, standalone clients also wait while
+ * the shard has enough replicas, but some are down.
  */
 final class GoodReplicas {
 
@@ -22,6 +23,8 @@ final class GoodReplicas {
     private final Clock clock;
     @GuardedBy("this")
     private long expectedUntilNanos;
+    @GuardedBy("this")
+    private long quorumReplicas;
     private volatile int count;
 
     GoodReplicas(Supplier<? extends ReplicaProgress[]> replicas, ReplicaSettings settings, NodeCondition condition, Clock clock) {
@@ -40,6 +43,14 @@ final class GoodReplicas {
         recount();
     }
 
+    /** Sets the number of replicas, connected or not, in the shard of this primary; 0 without a write quorum. */
+    synchronized void quorumReplicas(long replicasInShard) {
+        if (quorumReplicas != replicasInShard) {
+            quorumReplicas = replicasInShard;
+            recount();
+        }
+    }
+
     /** Counts the replicas again, then allows, delays or refuses writes. Called at least once a second. */
     synchronized void recount() {
         int near = 0;
@@ -51,7 +62,9 @@ final class GoodReplicas {
         count = near;
         boolean few = near < settings.goodWanted();
         boolean expected = few && clock.nanos() - expectedUntilNanos < 0;
-        condition.restrictions().set(Map.of(Restriction.REPLICAS_EXPECTED, expected, Restriction.FEW_REPLICAS, few && !expected));
+        boolean absent = few && !expected && settings.goodWanted() <= quorumReplicas;
+        condition.restrictions().set(Map.of(Restriction.REPLICAS_EXPECTED, expected, Restriction.ABSENT_REPLICAS, absent,
+                Restriction.FEW_REPLICAS, few && !expected && !absent));
     }
 
     int count() {

@@ -19,6 +19,7 @@ final class ReplicaCapabilities {
 
     private static final int SETSLOT_SINCE = 8;
     private static final String IDENTITY = "node:";
+    private static final String COMMITTED = "committed:";
     private static final String LEVEL = "level:";
     private static final String DATABASES = "databases:";
     /** The version of Valkey from which on a cluster can have several databases. */
@@ -29,6 +30,7 @@ final class ReplicaCapabilities {
     private boolean endMark;
     private boolean renames;
     private boolean keepsData;
+    private long committedOffset;
     private boolean snapshotOnly;
     private boolean filtered;
     private boolean backup;
@@ -81,6 +83,11 @@ final class ReplicaCapabilities {
         return keepsData;
     }
 
+    /** The offset up to which the replica knows that its history was committed: {@code capa committed:1234}. */
+    long committedOffset() {
+        return committedOffset;
+    }
+
     /** Records a capability of the replica. Unknown capabilities are ignored. */
     void capability(String name) {
         endMark |= name.equalsIgnoreCase("eof");
@@ -98,6 +105,9 @@ final class ReplicaCapabilities {
         }
         if (name.matches(DATABASES + "[0-9]{1,9}")) {
             databases = Integer.parseInt(name.substring(DATABASES.length()));
+        }
+        if (name.matches(COMMITTED + "[0-9]{1,18}")) {
+            committedOffset = Long.parseLong(name.substring(COMMITTED.length()));
         }
         for (Codec known : Codec.values()) {
             if (name.equals(Handshake.capability(known))) {

@@ -24,13 +24,15 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>It is not connected, and its host refuses connections.
  * <li>With {@code cluster-replica-exclusion}: an acknowledgement is outstanding, and the replica is silent on the bus.
- * <li>With {@code cluster-replica-exclusion}: an acknowledgement has been outstanding for three quarters of the node timeout, for example
- *     because its disk is full. Only the time counts in which this primary holds its lease.
+ * <li>With {@code cluster-replica-exclusion}: an acknowledgement has been outstanding for a second, for example because the replica
+ *     runs a long script or its disk hangs. Only the time counts in which this primary holds its lease. An outage of its own extends the
+ *     limit by its length, because TCP's retransmission backoff can delay the connection for as long again.
  * </ul>
  */
 final class ReplicaConfirmations {
 
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long OUTSTANDING_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** A longer time between two updates was a stall of this process. A shorter wait is no reason to renew the lease of an idle primary. */
@@ -47,6 +49,7 @@ final class ReplicaConfirmations {
         private long confirmedNanos;
         private boolean outstanding;
         private long outstandingSinceNanos;
+        /** Negative after an outage of this primary. */
         private long outstandingNanos;
         private boolean unresponsive;
         private boolean counted;
@@ -102,13 +105,23 @@ final class ReplicaConfirmations {
         } else if (!progress.unresponsive) {
             if (!progress.outstanding) {
                 progress.outstandingSinceNanos = updatedNanos;
-            } else if (exclusion.value() && lease.isHeld(updatedNanos - progress.outstandingSinceNanos > STEP_NANOS_MAX)) {
-                progress.outstandingNanos += stepNanos;
+            } else if (exclusion.value()) {
+                countWait(progress);
             }
             progress.outstanding = true;
             boolean unreachable = bus != null && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
             progress.unresponsive = (bus == Unreachable.REFUSES && !connected) || unreachable
-                    || progress.outstandingNanos > TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value()) / 4 * 3;
+                    || progress.outstandingNanos >= OUTSTANDING_NANOS_MAX;
+        }
+    }
+
+    private void countWait(Progress progress) {
+        boolean renews = updatedNanos - progress.outstandingSinceNanos > STEP_NANOS_MAX;
+        if (lease.isHeld(renews)) {
+            progress.outstandingNanos += stepNanos;
+        } else if (renews) {
+            long leastNanos = -TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value());
+            progress.outstandingNanos = Math.max(leastNanos, Math.min(0, progress.outstandingNanos) - stepNanos);
         }
     }
 

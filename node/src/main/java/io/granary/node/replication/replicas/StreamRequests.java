@@ -1,5 +1,6 @@
 package io.granary.node.replication.replicas;
 
+import io.granary.node.replication.CommitNotice;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.resp.RequestEncoder;
 
@@ -41,7 +42,12 @@ final class StreamRequests {
 
     /** Asks the replicas to acknowledge their offsets at once. Returns false if nothing may be appended now. */
     boolean askForAcknowledgements() {
-        return ask(false);
+        return ask(GETACK, false);
+    }
+
+    /** Appends a {@link CommitNotice}, which is also a question. Returns false if nothing may be appended now. */
+    boolean announceCommit(long offset) {
+        return ask(CommitNotice.encode(offset), false);
     }
 
     /**
@@ -50,7 +56,7 @@ final class StreamRequests {
      */
     synchronized void askLast() {
         if (askedOffset != history.offset()) {
-            ask(true);
+            ask(GETACK, true);
         }
     }
 
@@ -81,12 +87,12 @@ final class StreamRequests {
         return true;
     }
 
-    private boolean ask(boolean always) {
+    private boolean ask(byte[] question, boolean always) {
         synchronized (this) {
             if (held && !always) {
                 return false;
             }
-            askedOffset = append(GETACK);
+            askedOffset = append(question);
         }
         wake.run();
         return true;

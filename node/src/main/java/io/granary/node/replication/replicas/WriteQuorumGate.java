@@ -91,6 +91,7 @@ public final class WriteQuorumGate implements QuorumContext {
     /** Whether the last commit offset was withheld from the gate, because the nodes file still says that each write is synced. */
     private boolean withheld;
     private final ReplicaConfirmations confirmations;
+    private final CommitNotices notices;
     /** The last primary that this process has followed; null if it has followed none. */
     private @Nullable NodeId predecessor;
     private boolean holding;
@@ -126,6 +127,7 @@ public final class WriteQuorumGate implements QuorumContext {
         // a primary may get no lease until its first record is stored, and that may need an exclusion
         confirmations = new ReplicaConfirmations(nodeTimeoutMs, configuration.flag("cluster-replica-exclusion"),
                 renew -> gate.get().hasLease(renew) || inSync.get().mandate().stored() == null, clock);
+        notices = new CommitNotices(history, stream, clock);
         ChangeListener changed = () -> {
             configure();
             update();
@@ -245,18 +247,23 @@ public final class WriteQuorumGate implements QuorumContext {
             }
             if (!active) {
                 quorum = new StoredQuorum(this, predecessor);
+                notices.clear();
                 stuck = false;
                 holding = false;
                 active = true;
                 gate.get().onWaitingForReplicas(ackBatcher::waiting);
             }
             InSyncState state = inSync.get();
+            good.quorumReplicas(now.nodes().stream().filter(node -> node.shard().equals(now.myself().shard())).count() - 1);
             updateConfirmations(now, state);
             quorum.update(now, state);
             if (withheld) {
                 onCommit(quorum.commitOffset());
             }
             counted = quorum.counted();
+            if (state.mandate().stored() != null) {
+                notices.update(gate.get());
+            }
             confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
                     "Continuing without the unresponsive replica " + replica + " until it is in sync again"));
             ackBatcher.waiting();
@@ -294,6 +301,7 @@ public final class WriteQuorumGate implements QuorumContext {
             gate.get().onWaitingForReplicas(() -> { });
             onCommit(Long.MAX_VALUE);
             confirmations.clear();
+            good.quorumReplicas(0);
             counted = 0;
             shortfall = null;
             setLacksQuorum(false);

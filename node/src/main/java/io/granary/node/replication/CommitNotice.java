@@ -1,0 +1,28 @@
+package io.granary.node.replication;
+
+import com.google.common.primitives.Longs;
+import io.granary.resp.Request;
+import io.granary.resp.RequestEncoder;
+
+/**
+ * The log entry {@code REPLCONF GETACK offset}, which says that a write quorum has committed the log up to this offset. It travels with the
+ * log into the files of each node, so a node can tell after any restart whether its later writes were acknowledged. Redis, Valkey and
+ * earlier releases ignore the argument.
+ */
+public final class CommitNotice {
+
+    private CommitNotice() {}
+
+    public static byte[] encode(long offset) {
+        return RequestEncoder.encode("REPLCONF", "GETACK", Long.toString(offset));
+    }
+
+    /** The offset that a request of the log announces; 0 if it is no such notice. */
+    public static long offsetIn(Request request) {
+        if (request.count() != 3 || request.is(2, "*") || !request.is(1, "GETACK")) {
+            return 0;
+        }
+        Long offset = Longs.tryParse(request.toText(2));
+        return offset == null ? 0 : offset;
+    }
+}
