@@ -7,7 +7,7 @@
 
   <groupId>io.granary</groupId>
   <artifactId>granary</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
 
   <name>Granary</name>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.granary</groupId>
     <artifactId>granary</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>lua</artifactId>
   <name>Granary lua</name>

@@ -12,7 +12,7 @@
   </parent>
   <groupId>shop</groupId>
   <artifactId>shop-embedded-nodes</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
 
   <properties>
     <java.version>25</java.version>
@@ -25,7 +25,7 @@
     <dependency>
       <groupId>io.granary</groupId>
       <artifactId>node</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

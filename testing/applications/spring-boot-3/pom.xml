@@ -12,7 +12,7 @@
   </parent>
   <groupId>shop</groupId>
   <artifactId>shop-spring-boot-3</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
 
   <properties>
     <java.version>25</java.version>
@@ -34,7 +34,7 @@
     <dependency>
       <groupId>io.granary</groupId>
       <artifactId>testing</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

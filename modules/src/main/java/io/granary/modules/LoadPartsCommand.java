@@ -41,7 +41,7 @@ public final class LoadPartsCommand {
                         "Turns a list of parts into a value of another type. Only for the replication stream.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     /** The list gives up so many parts at once, so that the value is never in memory twice. */
     private static final int PARTS_AT_ONCE = 256;

@@ -12,7 +12,7 @@ class PackagedShopTest {
 
     @Test
     void theClusterOfTheTestsIsNotPackaged() throws IOException {
-        try (JarFile shop = new JarFile("target/shop-spring-boot-3-0.7.0.jar")) {
+        try (JarFile shop = new JarFile("target/shop-spring-boot-3-0.8.0.jar")) {
             List<String> libraries = shop.stream().map(ZipEntry::getName).filter(name -> name.endsWith(".jar")).toList();
             assertThat(libraries).anyMatch(name -> name.contains("lettuce"))
                     .noneMatch(name -> name.contains("granary") || name.contains("testing") || name.contains("linux"));

@@ -26,7 +26,7 @@ import java.util.List;
 /** The commands that create Bloom filters, add items to them, and look for items. */
 public final class BloomCommands {
 
-    public static final ValueKind KIND = new ChunkedKind(ValueType.BLOOM, FeatureLevel.V0_6_0, ChainHeader::new, "BF.LOADCHUNK");
+    public static final ValueKind KIND = new ChunkedKind(ValueType.BLOOM, FeatureLevel.V0_7_0, ChainHeader::new, "BF.LOADCHUNK");
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.BLOOM,
@@ -35,18 +35,18 @@ public final class BloomCommands {
                 .doc("1.0.0", "O(N) where N is the number of bits.", "Creates an empty Bloom filter.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BF.ADD", "key item:string", BloomCommands::addOne)
                 .doc("1.0.0", "O(K) where K is the number of hashes.", "Adds an item to a Bloom filter, which is created if need be.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BF.MADD", "key item:string [item:string ...]", BloomCommands::addMany)
                 .doc("1.0.0", "O(K*N) where K is the number of hashes and N the number of items.",
                         "Adds items to a Bloom filter, which is created if need be.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BF.INSERT", "key [CAPACITY capacity:integer] [ERROR error:double] [EXPANSION expansion:integer] [NOCREATE]"
                                 + " [NONSCALING] ITEMS item:string [item:string ...]",
                         BloomCommands::insert)
@@ -54,7 +54,7 @@ public final class BloomCommands {
                         "Adds items to a Bloom filter, which is created with these options if need be.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BF.EXISTS", "key item:string", BloomCommands::replyWhich)
                 .doc("1.0.0", "O(K) where K is the number of hashes.", "Tells whether an item may be in a Bloom filter.")
                 .flags(READONLY, FAST)

@@ -44,7 +44,7 @@ public final class BloomTransferCommands {
                         "Restores a Bloom filter from a chunk of BF.SCANDUMP.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     /** What Redis's data structures need for a chain and for each of its filters. BF.INFO adds this to the size. */
     private static final long CHAIN_BYTES_IN_REDIS = 32;

@@ -40,17 +40,17 @@ public final class CountMinCommands {
                 .doc("2.0.0", FOR_COUNTERS, "Creates a Count-Min sketch with this number of counters.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CMS.INITBYPROB", "key error:double probability:double [CELL_SIZE size:integer]", CountMinCommands::createByProbability)
                 .doc("2.0.0", FOR_COUNTERS, "Creates a Count-Min sketch that exceeds an error only with this probability.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CMS.INCRBY", "key item:string increment:integer [item:string increment:integer ...]", CountMinCommands::increment)
                 .doc("2.0.0", FOR_ITEMS, "Increases or decreases the counts of items in a Count-Min sketch.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CMS.MERGE", "destination numkeys key [key ...] [WEIGHTS weight [weight ...]]", CountMinCommands::merge)
                 .doc("2.0.0", "O(K*N) where K is the number of sketches and N the number of counters.",
                         "Replaces the counts of a Count-Min sketch with the sums of several sketches.")
@@ -58,7 +58,7 @@ public final class CountMinCommands {
                 .keys(RW, UPDATE)
                 .keys(RO, ACCESS)
                 .keyFinder(SketchCommands::findDestination)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CMS.QUERY", "key item:string [item:string ...]", CountMinCommands::query)
                 .doc("2.0.0", FOR_ITEMS, "Returns the counts of items in a Count-Min sketch.")
                 .flags(READONLY)

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** The commands that create Cuckoo filters, and add, delete and look for items. */
 public final class CuckooCommands {
 
-    public static final ValueKind KIND = new ChunkedKind(ValueType.CUCKOO, FeatureLevel.V0_6_0, CuckooHeader::new, "CF.LOADCHUNK");
+    public static final ValueKind KIND = new ChunkedKind(ValueType.CUCKOO, FeatureLevel.V0_7_0, CuckooHeader::new, "CF.LOADCHUNK");
 
     private static final String INSERT_SYNOPSIS = "key [CAPACITY capacity:integer] [NOCREATE] ITEMS item:string [item:string ...]";
     private static final String FOR_ONE = "O(K) where K is the number of tables.";
@@ -45,39 +45,39 @@ public final class CuckooCommands {
                 .doc("1.0.0", "O(N) where N is the capacity.", "Creates an empty Cuckoo filter.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.ADD", "key item:string", (SlotCall call) -> add(call, false))
                 .doc("1.0.0", FOR_ONE, "Adds an item to a Cuckoo filter, which is created if need be.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.ADDNX", "key item:string", (SlotCall call) -> add(call, true))
                 .doc("1.0.0", FOR_ONE, "Adds an item to a Cuckoo filter unless it seems to be there.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.INSERT", INSERT_SYNOPSIS, (SlotCall call) -> insert(call, false))
                 .doc("1.0.0", FOR_MANY, "Adds items to a Cuckoo filter, which is created with this capacity if need be.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.INSERTNX", INSERT_SYNOPSIS, (SlotCall call) -> insert(call, true))
                 .doc("1.0.0", FOR_MANY, "Adds items to a Cuckoo filter unless they seem to be there.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.DEL", "key item:string", CuckooCommands::delete)
                 .doc("1.0.0", "O(K) where K is the number of tables; now and then as CF.COMPACT.",
                         "Deletes an item once from a Cuckoo filter.")
                 .flags(WRITE, FAST)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.COMPACT", "key", CuckooCommands::compact)
                 .doc("1.0.0", "O(K*N) where K is the number of tables and N the size of the filter.",
                         "Moves the items of a Cuckoo filter to its older tables, and frees empty ones.")
                 .flags(WRITE)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("CF.EXISTS", "key item:string", CuckooCommands::replyWhich)
                 .doc("1.0.0", FOR_ONE, "Tells whether an item may be in a Cuckoo filter.")
                 .flags(READONLY, FAST)

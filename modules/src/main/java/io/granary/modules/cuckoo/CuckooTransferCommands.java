@@ -45,7 +45,7 @@ public final class CuckooTransferCommands {
                         "Restores a Cuckoo filter from a chunk of CF.SCANDUMP.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     /** What Redis's data structures need for a filter and for each of its tables. CF.INFO adds this to the size. */
     private static final long FILTER_BYTES_IN_REDIS = 40;

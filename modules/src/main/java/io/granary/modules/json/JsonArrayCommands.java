@@ -34,22 +34,22 @@ public final class JsonArrayCommands {
                 .doc("1.0.0", "O(1) for each value and array, plus the search for the arrays.", "Appends values to arrays.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.ARRINSERT", "key path index value [value ...]", JsonArrayCommands::insert)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Inserts values into arrays before an index.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.ARRPOP", "key [FORMAT <STRINGS | EXPAND1 | EXPAND>] [path [index]]", JsonArrayCommands::pop)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Removes an element from arrays and returns it.")
                 .flags(WRITE)
                 .keys(RW, ACCESS, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.ARRTRIM", "key path start stop", JsonArrayCommands::trim)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Removes all elements of arrays outside of a range.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.ARRINDEX", "key path value [start [stop]]", JsonArrayCommands::index)
                 .doc("1.0.0", "O(N) where N is the size of the array.",
                         "Returns the index of the first element that equals a value.")

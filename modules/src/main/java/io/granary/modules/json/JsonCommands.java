@@ -33,34 +33,34 @@ public final class JsonCommands {
                         "Sets or updates the JSON value at a path.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.MSET", "key path value [key path value ...]", JsonMsetCommand::run)
                 .doc("2.6.0", "O(K*(M+N)) where K is the number of keys, M the size of an original value and N that of a new one.",
                         "Sets or updates the JSON values of several keys.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.MERGE", "key path value", JsonCommands::merge)
                 .doc("2.6.0", "O(M+N) where M is the size of the original value and N is the size of the new value.",
                         "Merges a JSON value into the values at a path.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.DEL", "key [path]", JsonCommands::del)
                 .doc("1.0.0", "O(N) where N is the size of the document.", "Deletes the values at a path.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.FORGET", "key [path]", JsonCommands::del)
                 .doc("1.0.0", "O(N) where N is the size of the document.", "Deletes the values at a path.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.CLEAR", "key [path]", JsonCommands::clear)
                 .doc("2.0.0", "O(N) where N is the size of the values.", "Empties arrays and objects, and sets numbers to 0.")
                 .flags(WRITE)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private JsonCommands() {}
 

@@ -34,7 +34,7 @@ public final class JsonKind extends ByteKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.V0_6_0;
+        return FeatureLevel.V0_7_0;
     }
 
     @Override

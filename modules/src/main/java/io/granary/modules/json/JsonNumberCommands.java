@@ -32,21 +32,21 @@ public final class JsonNumberCommands {
                         "Adds a number to numbers.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.NUMMULTBY", "key path value",
                         (SlotCall call) -> calculate(call, "json.nummultby", NumberOperation.MULTIPLY))
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Multiplies numbers by a number.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.NUMPOWBY", "key path value",
                         (SlotCall call) -> calculate(call, "json.numpowby", NumberOperation.POWER))
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Raises numbers to a power.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private JsonNumberCommands() {}
 

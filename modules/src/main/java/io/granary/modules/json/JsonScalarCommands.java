@@ -30,7 +30,7 @@ public final class JsonScalarCommands {
                 .doc("1.0.0", "O(N) where N is the length of the string.", "Appends a string to strings.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("JSON.STRLEN", "key [path]", JsonScalarCommands::length)
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Returns the lengths of strings.")
@@ -41,7 +41,7 @@ public final class JsonScalarCommands {
                         "Changes booleans to their opposite.")
                 .flags(WRITE)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private static final CommandException NO_STRING =
             new CommandException("WRONGTYPE wrong type of path value - expected string");

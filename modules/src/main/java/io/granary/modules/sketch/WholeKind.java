@@ -27,7 +27,7 @@ public class WholeKind extends SketchKind {
     private final String loadCommand;
 
     public WholeKind(ValueType type, Function<NativeBytes, Header> headers, String loadCommand) {
-        super(type, FeatureLevel.V0_6_0, headers);
+        super(type, FeatureLevel.V0_7_0, headers);
         this.loadCommand = loadCommand;
     }
 
@@ -37,7 +37,7 @@ public class WholeKind extends SketchKind {
                 .doc("8.0.0", "O(N) where N is the length of the data.", "Stores a whole value. Only for the replication stream.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0);
+                .since(FeatureLevel.V0_7_0);
     }
 
     private void load(SlotCall call) {

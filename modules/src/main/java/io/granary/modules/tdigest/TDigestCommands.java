@@ -35,17 +35,17 @@ public final class TDigestCommands {
                 .doc("2.4.0", "O(1)", "Creates an empty t-digest.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TDIGEST.RESET", "key", TDigestCommands::reset)
                 .doc("2.4.0", "O(1)", "Removes all observations from a t-digest.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TDIGEST.ADD", "key value:double [value:double ...]", TDigestCommands::add)
                 .doc("2.4.0", "O(log(C)) on average for each value, where C is the compression.", "Adds observations to a t-digest.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TDIGEST.MERGE", "destination numkeys key [key ...] [COMPRESSION compression:integer] [OVERRIDE]",
                         TDigestCommands::merge)
                 .doc("2.4.0", "O(N*C*log(C)) where N is the number of digests and C the compression.",
@@ -54,7 +54,7 @@ public final class TDigestCommands {
                 .keys(RW, UPDATE)
                 .keys(RO, ACCESS)
                 .keyFinder(SketchCommands::findDestination)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         KIND.loadRow());
 
     private static final CommandException BAD_COMPRESSION = new CommandException("ERR T-Digest: error parsing compression parameter");

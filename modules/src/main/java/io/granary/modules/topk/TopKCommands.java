@@ -37,19 +37,19 @@ public final class TopKCommands {
                 .doc("2.0.0", "O(K+N) where K is the length of the list and N the number of buckets.", "Creates an empty Top-K list.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TOPK.ADD", "key item:string [item:string ...]", (SlotCall call) -> add(call, false))
                 .doc("2.0.0", FOR_ITEMS, "Counts items in a Top-K list, and returns the items that have left it.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TOPK.INCRBY", "key item:string increment:integer [item:string increment:integer ...]",
                         (SlotCall call) -> add(call, true))
                 .doc("2.0.0", "O(K+D*I) for each item, where K is the length of the list, D the depth and I the increment.",
                         "Counts items several times in a Top-K list, and returns the items that have left it.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("TOPK.QUERY", "key item:string [item:string ...]", TopKCommands::query)
                 .doc("2.0.0", FOR_ITEMS, "Tells which items are in a Top-K list.")
                 .flags(READONLY)

@@ -29,7 +29,7 @@ public final class LoadChunkCommand {
                         "Adds elements with their links to a vector set. Only for the replication stream.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private LoadChunkCommand() {}
 

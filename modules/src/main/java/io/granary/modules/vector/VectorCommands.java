@@ -35,17 +35,17 @@ public final class VectorCommands {
                         "Adds an element to a vector set, or replaces its vector.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("VREM", "key element:string", VectorCommands::remove)
                 .doc("8.0.0", "O(log(N)) where N is the number of elements in the vector set.", "Removes an element from a vector set.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("VSETATTR", "key element:string json:string", VectorCommands::setAttributes)
                 .doc("8.0.0", "O(1)", "Sets or removes the JSON attributes of an element.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     /** The most factors of a projection. A larger one would keep other clients waiting. */
     private static final int PROJECTION_MAX = 1 << 24;

@@ -32,7 +32,7 @@ public final class VectorSetKind extends TreeOnlyKind<ElementTree> {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.V0_6_0;
+        return FeatureLevel.V0_7_0;
     }
 
     /** As in Redis, the links between the elements do not matter. */

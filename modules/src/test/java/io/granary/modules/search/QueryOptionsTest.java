@@ -229,7 +229,7 @@ class QueryOptionsTest {
         assertThat(ask("FT.CREATE i" + schema + "LVQ8")).contains("COMPRESSION: Invalid argument");
         given("FT.CREATE i" + schema + "SQ8", "HSET a v aaa@", "HSET b v aaa?");
         finds("'*=>[KNN 1 @v $v]' PARAMS 2 v baa?", "b");
-        server.replicaLevel(FeatureLevel.V0_6_0);
+        server.replicaLevel(FeatureLevel.REDIS);
         assertThat(send("FT.CREATE j" + schema + "SQ8").isError()).isTrue();
     }
 

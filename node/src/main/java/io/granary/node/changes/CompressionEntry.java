@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record CompressionEntry(SlotSet slots, byte @Nullable [] dictionary) {
 
     /** What a receiver must understand. */
-    public static final FeatureLevel LEVEL = FeatureLevel.V0_6_0;
+    public static final FeatureLevel LEVEL = FeatureLevel.V0_7_0;
 
     /** Enough for a range for each slot. */
     private static final int RANGES_BYTES_MAX = Slot.COUNT * "16383-16383 ".length();

@@ -208,7 +208,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void pauseWrites(long forMs, LongConsumer told) {
         pauses++;
-        successorLetsWait = replicas.level().includes(FeatureLevel.V0_6_0);
+        successorLetsWait = replicas.level().includes(FeatureLevel.V0_7_0);
         replicas.holdPings(true);
         condition.delays().pause(PausePurpose.FAILOVER, false, clock.unixMs() + forMs);
         roles.execute(() -> {

@@ -273,7 +273,7 @@ public final class LostSlots implements AutoCloseable {
             }
             announced = true;
             try (Effects hint = new Effects()) {
-                units.require(FeatureLevel.V0_6_0, false);
+                units.require(FeatureLevel.V0_7_0, false);
                 SlotTrim.announceLoss(slot, hint);
                 units.append(hint);
             } catch (CommandException _) {

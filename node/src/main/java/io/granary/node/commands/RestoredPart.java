@@ -34,7 +34,7 @@ public final class RestoredPart {
 
     /** The first part replaces any value. A part that fails midway deletes the key, because replicas could not repeat half of it. */
     static void append(SlotCall call, RdbValue payload) {
-        call.require(FeatureLevel.V0_6_0);
+        call.require(FeatureLevel.V0_7_0);
         ValueKind kind = DataTypes.KINDS.of(call.is(TYPE, "LIST") ? ValueType.LIST : ValueType.STREAM);
         NativeBytes part = payload.bytes();
         if (payload.type() != ValueType.STRING || !Listpack.isValid(part.segment(), 0, part.length())

@@ -261,7 +261,7 @@ final class LockedExecution {
             return;
         }
         if (services.keyspace().numbers().standaloneServer(call.database()) >= 0) {
-            call.require(FeatureLevel.V0_6_0);
+            call.require(FeatureLevel.V0_7_0);
         } else {
             call.requireDatabase(call.database());
         }

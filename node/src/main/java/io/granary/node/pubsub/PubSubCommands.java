@@ -170,8 +170,8 @@ public final class PubSubCommands {
         }
         // An older target of a slot migration would reject the message. An older replica would deliver it to the cluster's subscribers.
         return replicasServeClients.getAsBoolean()
-                && propagation.followersHave(FeatureLevel.V0_6_0, StandaloneDatabases.slotOfServer(server))
-                && call.allows(FeatureLevel.V0_6_0);
+                && propagation.followersHave(FeatureLevel.V0_7_0, StandaloneDatabases.slotOfServer(server))
+                && call.allows(FeatureLevel.V0_7_0);
     }
 
     private void publish(NodeCall call, TopicKind kind) {

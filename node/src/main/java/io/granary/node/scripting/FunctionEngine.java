@@ -87,7 +87,7 @@ final class FunctionEngine {
     private @Nullable Object readOfValkey(LuaTable names, Object name) {
         Object value = names.get(name);
         if (value != null && registration != null) {
-            registration.needs(FeatureLevel.V0_6_0);
+            registration.needs(FeatureLevel.V0_7_0);
         }
         return value;
     }

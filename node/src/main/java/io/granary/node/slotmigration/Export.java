@@ -286,7 +286,7 @@ final class Export implements Runnable {
         List<String> words = new ArrayList<>(List.of(
                 "CLUSTER", "SYNCSLOTS", "BEGIN", "SOURCE", job.plan().source().hex(), "NAME", job.name()));
         if (IntStream.range(0, StandaloneDatabases.SERVERS).anyMatch(this::movesKeysOf)) {
-            words.addAll(List.of("LEVEL", Integer.toString(FeatureLevel.V0_6_0.number())));
+            words.addAll(List.of("LEVEL", Integer.toString(FeatureLevel.V0_7_0.number())));
         }
         if (compressed) {
             words.add("COMPRESSED");

@@ -122,7 +122,7 @@ final class ExportStream {
         sentDictionary = compression.dictionary(job.slots().next(0));
         for (Compression.State state : compression.states()) {
             SlotSet slots = state.slots().and(job.slots());
-            if (!slots.isEmpty() && queue.level().includes(FeatureLevel.V0_6_0)) {
+            if (!slots.isEmpty() && queue.level().includes(FeatureLevel.V0_7_0)) {
                 queue.append(RequestEncoder.encode(new CompressionEntry(slots, state.dictionary()).words()));
             }
         }

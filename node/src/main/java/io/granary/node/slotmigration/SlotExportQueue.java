@@ -128,7 +128,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         this.held = new RequestBlocks(allocator);
         spooled = new SpooledRequests(this, blocks, this::seal, spools);
         spooledHeld = new SpooledRequests(this, held, () -> { }, spools);
-        this.largeValues = new LargeValues(level.includes(FeatureLevel.V0_6_0), trees);
+        this.largeValues = new LargeValues(level.includes(FeatureLevel.V0_7_0), trees);
     }
 
     // ---- with a slot's lock held

@@ -223,7 +223,7 @@ public final class RdbStream {
             try (SnapshotWriter out = writer(compressor == null ? channel : compressor, origin[0])) {
                 writer = out;
                 pops.await();
-                if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.V0_6_0)) {
+                if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.V0_7_0)) {
                     throw new IOException("a replica does not know compression");
                 }
                 if (fieldsExpire) {
@@ -482,7 +482,7 @@ public final class RdbStream {
         if (ofKey.countsUses()) {
             writer.frequency(HitsClock.frequency(accessClock, nowMs));
         }
-        if (blessed && !ofServer() && form.level().includes(FeatureLevel.V0_6_0)) {
+        if (blessed && !ofServer() && form.level().includes(FeatureLevel.V0_7_0)) {
             writer.blessed();
         }
     }

@@ -93,7 +93,7 @@ public final class StandaloneServers {
 
     /** Whether a replica of this node does not know the databases of the servers, so that it could not follow their changes. */
     boolean hasOldReplica() {
-        return !level.get().includes(FeatureLevel.V0_6_0);
+        return !level.get().includes(FeatureLevel.V0_7_0);
     }
 
     /**

@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
  */
 public final class VersionFloor {
 
-    private static final FeatureLevel LEVEL = FeatureLevel.V0_6_0;
-    private static final int MINOR = 6;
+    private static final FeatureLevel LEVEL = FeatureLevel.V0_7_0;
+    private static final int MINOR = 7;
     private static final Pattern MAJOR_ZERO = Pattern.compile("0\\.(\\d{1,4})\\..*");
 
     /** The oldest supported release. */

@@ -21,24 +21,24 @@ import java.net.Socket;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A node refuses the bus messages of Granary releases before 0.6.0. */
+/** A node refuses the bus messages of Granary releases before 0.7.0. */
 class VersionFloorTest {
 
     private static final int BUS_PORT_OFFSET = 10_000;
-    /** The offset of the stamp's version in a frame. It is 1 up to release 0.5.0, and 2 in 0.6.0. */
+    /** The offset of the stamp's version in a frame. It is 2 in release 0.6.0, and 3 in 0.7.0. */
     private static final int STAMP_VERSION_AT = 2244;
     private static final NodeId STRANGER = new NodeId("a".repeat(NodeId.LENGTH));
-    private static final String PATH = "First upgrade one release at a time: 0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0";
+    private static final String PATH = "First upgrade one release at a time: 0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0, 0.7.0";
 
     @Test
     void aStrangerBelowTheFloorCannotJoin() throws IOException {
         try (TestNode node = TestNode.start("--cluster-enabled", "yes"); Connection admin = node.connect()) {
-            assertThat(isAnswered(node, MessageType.MEET, STRANGER, 1)).isFalse();
+            assertThat(isAnswered(node, MessageType.MEET, STRANGER, 2)).isFalse();
 
             await().untilAsserted(() -> assertThat(node.log()).contains("Refused node " + STRANGER, PATH));
             assertThat(admin.ask("CLUSTER", "NODES").text()).hasLineCount(1);
             assertThat(admin.cli("PROBLEMS")).doesNotContain("release-too-old");
-            assertThat(isAnswered(node, MessageType.PING, STRANGER, 2)).isTrue();
+            assertThat(isAnswered(node, MessageType.PING, STRANGER, 3)).isTrue();
         }
     }
 
@@ -51,7 +51,7 @@ class VersionFloorTest {
             await().until(() -> admin.ask("CLUSTER", "NODES").text().contains(id.hex()));
 
             await().untilAsserted(() -> {
-                assertThat(isAnswered(node, MessageType.PING, id, 1)).isFalse();
+                assertThat(isAnswered(node, MessageType.PING, id, 2)).isFalse();
                 assertThat(admin.cli("PROBLEMS")).contains("release-too-old", "refuses 127.0.0.1:" + member.port(), PATH);
             });
         }
@@ -59,8 +59,8 @@ class VersionFloorTest {
 
     @Test
     void aVersionIsComparedByItsNumbers() {
-        assertThat(VersionFloor.refusalOfVersion("0.4.0").orElseThrow()).startsWith("runs Granary 0.4.0").endsWith(": 0.5.0, 0.6.0");
-        assertThat(List.of("0.6.0", "0.10.0", "1.0.0", "")).noneMatch(VersionFloor::excludes);
+        assertThat(VersionFloor.refusalOfVersion("0.5.0").orElseThrow()).startsWith("runs Granary 0.5.0").endsWith(": 0.6.0, 0.7.0");
+        assertThat(List.of("0.7.0", "0.10.0", "1.0.0", "")).noneMatch(VersionFloor::excludes);
     }
 
     private static boolean isAnswered(TestNode node, MessageType type, NodeId sender, int stampVersion) throws IOException {

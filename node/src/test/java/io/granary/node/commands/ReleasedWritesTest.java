@@ -24,7 +24,7 @@ class ReleasedWritesTest {
     private static final String LIST = "/released-writes.txt";
 
     /** New commands that need no level, because the replication log gets only released commands for them. */
-    private static final Set<String> REPLICATED_AS_OLDER = Set.of("trimslots");
+    private static final Set<String> REPLICATED_AS_OLDER = Set.of();
 
     private final Map<String, FeatureLevel> released = new TreeMap<>();
     private final Map<String, FeatureLevel> present = new TreeMap<>();

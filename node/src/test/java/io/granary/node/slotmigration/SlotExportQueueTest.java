@@ -149,9 +149,9 @@ class SlotExportQueueTest {
         Propagation propagation = new Propagation(new UnreadLog());
         propagation.follow(outflow);
         outflow.reached(0, 0);
-        assertThat(propagation.followersHave(FeatureLevel.V0_6_0, 0)).isFalse();
+        assertThat(propagation.followersHave(FeatureLevel.V0_7_0, 0)).isFalse();
         assertThat(propagation.followersHave(FeatureLevel.REDIS, 0)).isTrue();
-        assertThat(propagation.followersHave(FeatureLevel.V0_6_0, 1)).isTrue();
+        assertThat(propagation.followersHave(FeatureLevel.V0_7_0, 1)).isTrue();
     }
 
     @Test

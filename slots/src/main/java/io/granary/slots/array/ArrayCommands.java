@@ -29,22 +29,22 @@ public final class ArrayCommands {
                 .doc("8.8.0", "O(N) where N is the number of values.", "Sets neighbouring elements of an array, from an index on.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARMSET", "key index:integer value:string [index:integer value:string ...]", ArrayCommands::setMany)
                 .doc("8.8.0", "O(N) where N is the number of values.", "Sets elements of an array.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARDEL", "key index:integer [index:integer ...]", ArrayCommands::delete)
                 .doc("8.8.0", "O(N) where N is the number of indexes.", "Deletes elements of an array.")
                 .flags(WRITE, FAST)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARDELRANGE", "key start:integer end:integer [start:integer end:integer ...]", ArrayCommands::deleteRanges)
                 .doc("8.8.0", "O(N) where N is the number of deleted elements.", "Deletes the elements of an array in ranges of indexes.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARGET", "key index:integer", ArrayCommands::get)
                 .doc("8.8.0", "O(1)", "Returns an element of an array.")
                 .flags(READONLY, FAST)

@@ -33,7 +33,7 @@ public final class ArrayKind extends IndexedKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.V0_6_0;
+        return FeatureLevel.V0_7_0;
     }
 
     @Override

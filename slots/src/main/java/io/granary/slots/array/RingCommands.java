@@ -27,13 +27,13 @@ public final class RingCommands {
                 .doc("8.8.0", "O(N) where N is the number of values.", "Adds elements to an array after its cursor.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARRING", "key size:integer value:string [value:string ...]", RingCommands::ring)
                 .doc("8.8.0", "O(N) where N is the number of values; O(N+M) if the size changes, where M is the larger size.",
                         "Adds elements to an array that holds only the newest ones.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARNEXT", "key", RingCommands::next)
                 .doc("8.8.0", "O(1)", "Returns the index where ARINSERT writes next.")
                 .flags(READONLY, FAST)
@@ -42,7 +42,7 @@ public final class RingCommands {
                 .doc("8.8.0", "O(1)", "Sets the index where ARINSERT writes next.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("ARLASTITEMS", "key count:integer [REV]", RingCommands::last)
                 .doc("8.8.0", "O(N) where N is the count.", "Returns the elements that were added to an array last.")
                 .flags(READONLY)

@@ -31,7 +31,7 @@ public final class BitmapKind extends IndexedKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.V0_6_0;
+        return FeatureLevel.V0_7_0;
     }
 
     /** The form of the containers has no influence. */

@@ -29,7 +29,7 @@ public final class CompressedBitmapCommands {
                 .system()
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BITROAROP", "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
                         CompressedBitmapCommands::operate)
                 .doc("8.12.0", "O(N)", "An internal command: BITOP with a compressed result. Only masters and append-only files may"
@@ -38,14 +38,14 @@ public final class CompressedBitmapCommands {
                 .flags(WRITE, DENYOOM)
                 .keys(OW, UPDATE)
                 .keys(RO, ACCESS)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BITLOADCHUNK", "key data:string", CompressedBitmapCommands::load)
                 .doc("8.12.0", "O(N)", "An internal command that adds a part of a compressed bitmap, which has moved to the master with"
                         + " its slot. Only masters and append-only files may send it.")
                 .system()
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private CompressedBitmapCommands() {}
 

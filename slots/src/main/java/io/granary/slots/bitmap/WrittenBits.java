@@ -48,7 +48,7 @@ final class WrittenBits {
 
     /** Whether a command creates compressed bitmaps. It goes on creating strings as long as a replica knows nothing else. */
     static boolean compresses(SlotCall call) {
-        return call.settings().compressesBitmaps() && call.allows(FeatureLevel.V0_6_0);
+        return call.settings().compressesBitmaps() && call.allows(FeatureLevel.V0_7_0);
     }
 
     /**

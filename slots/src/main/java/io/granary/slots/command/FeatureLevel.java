@@ -12,10 +12,10 @@ package io.granary.slots.command;
 public enum FeatureLevel {
     /** Redis 7.4. Redis and Valkey announce no level. */
     REDIS(0),
-    /** Version 0.6.0. */
-    V0_6_0(21),
     /** Version 0.7.0. */
-    V0_7_0(22);
+    V0_7_0(22),
+    /** Version 0.8.0. */
+    V0_8_0(23);
 
     private static final FeatureLevel[] ALL = values();
 

@@ -162,7 +162,7 @@ public final class GeoSearchCommands {
                 result.put(matches.member(i), score, matches.expiryMs(i));
             }
             // The distances of Redis and Valkey depend on their processors.
-            if (query.isNew() || (call.recording() && !call.allows(FeatureLevel.V0_6_0))) {
+            if (query.isNew() || (call.recording() && !call.allows(FeatureLevel.V0_7_0))) {
                 result.repeatMembers();
             }
             result.store(query.storeArg, event);

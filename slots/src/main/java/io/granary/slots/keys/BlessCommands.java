@@ -29,12 +29,12 @@ public final class BlessCommands {
                 .doc("8.12.0", "O(1)", "Protects a key from eviction.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BLESS CLEAR", "key NO-EVICT", (SlotCall call) -> bless(call, false))
                 .doc("8.12.0", "O(1)", "Allows the eviction of a key again.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("BLESS GET", "key", BlessCommands::get)
                 .doc("8.12.0", "O(1)", "Returns how a key is protected.")
                 .flags(READONLY, FAST)

@@ -35,7 +35,7 @@ public final class LimitCommands {
                                 + "`MEMORY USAGE` returns. The limit ends with the key.")
                 .flags(WRITE)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("GETLIMIT", "key", LimitCommands::get)
                 .doc("Granary 0.1.0", "O(1)", "Returns the limit of a collection, or an empty array.")
                 .flags(READONLY, FAST)

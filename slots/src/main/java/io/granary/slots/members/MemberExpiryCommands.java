@@ -70,7 +70,7 @@ public final class MemberExpiryCommands {
     private Command<SlotCall> writing(String name, String arguments, String summary, Body<SlotCall> body) {
         Command<SlotCall> row = command(name, arguments, summary, body).flags(WRITE, FAST).keys(RW, UPDATE);
         // Redis 7.4 has the commands only for hashes
-        return family.isHash() ? row : row.since(FeatureLevel.V0_6_0);
+        return family.isHash() ? row : row.since(FeatureLevel.V0_7_0);
     }
 
     private Command<SlotCall> reading(String name, String summary, Body<SlotCall> body) {

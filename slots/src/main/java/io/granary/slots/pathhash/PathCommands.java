@@ -27,7 +27,7 @@ public final class PathCommands {
                 .arity(-3)
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("PHPATHEXISTS", "key path", PathCommands::exists)
                 .doc("Valkey 9.2.0", "O(log(M)) where M is the size of the path hash.", "Tells whether a path hash has a path.")
                 .flags(READONLY)

@@ -31,7 +31,7 @@ public final class PathHashCommands {
                 .arity(-7)
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("PHMSET", "key path FIELDS numfields:integer field value [field value ...]"
                                 + " [path FIELDS numfields:integer field value [field value ...] ...]",
                         PathHashCommands::setMany)
@@ -40,7 +40,7 @@ public final class PathHashCommands {
                 .arity(-7)
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("PHGET", "key path field [field ...]", PathHashCommands::get)
                 .doc("Valkey 9.2.0", "O(N*log(M)) where N is the number of fields and M the size of the path hash.",
                         "Returns fields of a path in a path hash.")
@@ -62,7 +62,7 @@ public final class PathHashCommands {
                         "Deletes fields of a path in a path hash, or the whole path.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private PathHashCommands() {}
 

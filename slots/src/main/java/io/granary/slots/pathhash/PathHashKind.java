@@ -30,7 +30,7 @@ public final class PathHashKind extends TreeOnlyKind<ScoreTree> {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.V0_6_0;
+        return FeatureLevel.V0_7_0;
     }
 
     @Override

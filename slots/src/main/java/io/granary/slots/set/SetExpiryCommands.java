@@ -33,7 +33,7 @@ public final class SetExpiryCommands {
                                 "Adds members to a set, and sets their expiry.")
                         .flags(WRITE, DENYOOM, FAST)
                         .keys(RW, UPDATE)
-                        .since(FeatureLevel.V0_6_0)).stream()).toList();
+                        .since(FeatureLevel.V0_7_0)).stream()).toList();
 
     private SetExpiryCommands() {}
 

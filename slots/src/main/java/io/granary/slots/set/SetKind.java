@@ -46,7 +46,7 @@ public final class SetKind implements ValueKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return encoding.expires() ? FeatureLevel.V0_6_0 : FeatureLevel.REDIS;
+        return encoding.expires() ? FeatureLevel.V0_7_0 : FeatureLevel.REDIS;
     }
 
     @Override

@@ -36,7 +36,7 @@ public final class SortedSetExpiryCommands {
                                 "Adds members to a sorted set, or changes their scores, and sets their expiry.")
                         .flags(WRITE, DENYOOM, FAST)
                         .keys(RW, UPDATE)
-                        .since(FeatureLevel.V0_6_0)).stream()).toList();
+                        .since(FeatureLevel.V0_7_0)).stream()).toList();
 
     private SortedSetExpiryCommands() {}
 

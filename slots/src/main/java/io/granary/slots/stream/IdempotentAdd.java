@@ -26,7 +26,7 @@ final class IdempotentAdd {
     private boolean kept;
 
     IdempotentAdd(SlotCall call, TrimOptions options) {
-        call.require(FeatureLevel.V0_6_0);
+        call.require(FeatureLevel.V0_7_0);
         this.call = call;
         producerArg = options.producerArg();
         Request request = call.request();

@@ -23,7 +23,7 @@ final class NewStreamLimits {
         boolean areDefault = limits.idempotentSeconds() == IdempotentIds.DEFAULT_SECONDS
                 && limits.idempotentEntries() == IdempotentIds.DEFAULT_MAXIMUM;
         // An older replica cannot have such limits. The directives must not keep clients from adding entries during an upgrade.
-        if (areDefault || call.settings().streamed() || !call.allows(FeatureLevel.V0_6_0)) {
+        if (areDefault || call.settings().streamed() || !call.allows(FeatureLevel.V0_7_0)) {
             return false;
         }
         try {

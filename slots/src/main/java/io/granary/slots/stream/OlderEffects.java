@@ -26,7 +26,7 @@ final class OlderEffects {
 
     /** Returns null if all replicas understand the call itself. Call this method before anything has changed. */
     static @Nullable OlderEffects ifNeeded(SlotCall call) {
-        return call.allows(FeatureLevel.V0_6_0) || !call.recording() ? null : new OlderEffects(call);
+        return call.allows(FeatureLevel.V0_7_0) || !call.recording() ? null : new OlderEffects(call);
     }
 
     /** Replicates the new entry of XADD, without the trim. */

@@ -25,12 +25,12 @@ public final class ProducerCommands {
                         "Sets how many idempotent IDs of each producer a stream keeps, and for how long.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0),
+                .since(FeatureLevel.V0_7_0),
         Command.of("XIDMPRECORD", "key producer:string idempotent-id:string id", ProducerCommands::record)
                 .doc("8.6.2", "O(1)", "Sets the idempotent ID of an entry. Masters and append-only files use it.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.V0_6_0));
+                .since(FeatureLevel.V0_7_0));
 
     private static final int KEY = 1;
     private static final int PRODUCER = 2;

@@ -31,7 +31,7 @@ public final class StreamKind implements ValueKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return encoding == Encoding.STREAM_IDEMPOTENT ? FeatureLevel.V0_6_0 : FeatureLevel.REDIS;
+        return encoding == Encoding.STREAM_IDEMPOTENT ? FeatureLevel.V0_7_0 : FeatureLevel.REDIS;
     }
 
     @Override

@@ -148,12 +148,10 @@ public record Definition(
 
     /** The level that a node needs to read this definition. */
     public FeatureLevel level() {
-        if (fields.stream().map(Field::vector).anyMatch(form -> form != null && form.algorithm() == Algorithm.HNSW && form.quantized())) {
-            return FeatureLevel.V0_7_0;
-        }
         boolean isNew = options.contains(Option.ASYNC) || arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
-            || fields.stream().anyMatch(field -> field.vector() != null && field.vector().algorithm() == Algorithm.SVS_VAMANA);
-        return isNew ? FeatureLevel.V0_6_0 : FeatureLevel.REDIS;
+            || fields.stream().map(Field::vector).anyMatch(form -> form != null
+                    && (form.algorithm() == Algorithm.SVS_VAMANA || (form.algorithm() == Algorithm.HNSW && form.quantized())));
+        return isNew ? FeatureLevel.V0_7_0 : FeatureLevel.REDIS;
     }
 
     /** The definition with the fields that FT.ALTER adds. */

@@ -161,7 +161,7 @@ public final class FlushUndo implements NodeFeature {
                 // The replicas have the same deleted keys, and could bring back what clients delete from now on. If rename-command has
                 // removed the command, only Granary replicas obey. Other servers keep no deleted keys.
                 boolean present = commands.missing(List.of("MEMORY")) == null;
-                commands.tellReplicas(present ? FeatureLevel.REDIS : FeatureLevel.V0_6_0, "MEMORY", "PURGE");
+                commands.tellReplicas(present ? FeatureLevel.REDIS : FeatureLevel.V0_7_0, "MEMORY", "PURGE");
             }
             services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer()
                     + " others were written since the flush" + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));

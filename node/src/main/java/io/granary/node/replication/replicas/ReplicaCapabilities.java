@@ -210,7 +210,7 @@ final class ReplicaCapabilities {
         return hidesImports;
     }
 
-    /** The commands and value formats that the replica knows: {@code capa level:21}. Only Granary announces a feature level. */
+    /** The commands and value formats that the replica knows: {@code capa level:22}. Only Granary announces a feature level. */
     FeatureLevel level() {
         return level;
     }

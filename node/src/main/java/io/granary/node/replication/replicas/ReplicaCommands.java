@@ -125,9 +125,9 @@ public final class ReplicaCommands {
             librariesCheck.accept(level);
         }
         replicas.databases().requireEnough(backup ? Integer.MAX_VALUE : terms.databases());
-        if (!level.includes(FeatureLevel.V0_6_0) && usesStandaloneServers(call)) {
+        if (!level.includes(FeatureLevel.V0_7_0) && usesStandaloneServers(call)) {
             throw new CommandException("NOMASTERLINK This master has keys or clients of the standalone server, which need feature"
-                    + " level " + FeatureLevel.V0_6_0.number() + ". Upgrade the replica");
+                    + " level " + FeatureLevel.V0_7_0.number() + ". Upgrade the replica");
         }
         if (!backup) {
             older.requireNoNewMember(session, terms, historyId);

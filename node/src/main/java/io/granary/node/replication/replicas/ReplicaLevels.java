@@ -89,7 +89,7 @@ final class ReplicaLevels {
 
     /** Refuses a replica, standby or continuous backup that would neither understand the dictionaries nor have memory for the data. */
     void requireCompression(ReplicaCapabilities capabilities) {
-        if (keyspace.compression().isOn() && !capabilities.snapshotOnly() && !capabilities.level().includes(FeatureLevel.V0_6_0)) {
+        if (keyspace.compression().isOn() && !capabilities.snapshotOnly() && !capabilities.level().includes(FeatureLevel.V0_7_0)) {
             throw new CommandException("NOMASTERLINK This master compresses its values, which only Granary can replicate. "
                     + "Replace the replica, or run CONFIG SET compression no at the master");
         }

@@ -39,7 +39,7 @@ class OlderReplicasTest {
                 assertThat(client.ask(NEW_COMMAND).text()).matches(
                         "ERR This command needs feature level \\d+, but replica 127.0.0.1:4711 has level 0. "
                                 + "Upgrade all replicas of this master first");
-                assertThat(client.ask("CF.ADD", "filter", "item").text()).startsWith("ERR This command needs feature level 21");
+                assertThat(client.ask("CF.ADD", "filter", "item").text()).startsWith("ERR This command needs feature level 22");
                 assertThat(client.ask("XADD", "stream", "1-0", "field", "value").text()).isEqualTo("1-0");
             }
         }
@@ -100,7 +100,7 @@ class OlderReplicasTest {
                 replica.snapshot();
                 String withVersion =
                         "#!lua name=mill\nlocal v = redis.VALKEY_VERSION redis.register_function('v', function() return v end)";
-                String refusal = "ERR This command needs feature level 21";
+                String refusal = "ERR This command needs feature level 22";
                 assertThat(client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY).text()).startsWith(refusal);
                 assertThat(client.ask("FUNCTION", "LOAD", withVersion).text()).startsWith(refusal);
                 assertThat(client.ask("FUNCTION", "RESTORE", payload).text()).startsWith(refusal);
@@ -119,7 +119,7 @@ class OlderReplicasTest {
         try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect()) {
             client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY);
             try (TestReplica older = ofRedis(server); TestReplica valkey = TestReplica.to(server.port()).introduced()) {
-                assertThat(older.ask("PSYNC", "?", "-1")).isEqualTo("-NOMASTERLINK This master has functions that need feature level 21, "
+                assertThat(older.ask("PSYNC", "?", "-1")).isEqualTo("-NOMASTERLINK This master has functions that need feature level 22, "
                         + "such as the library 'mill'. Upgrade the replica");
                 valkey.ask("REPLCONF", "version", "8.1.0");
                 assertThat(valkey.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
@@ -278,7 +278,8 @@ class OlderReplicasTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', value = {"20|0.5.0|0.6.0", "18|0.3.0|0.4.0, 0.5.0, 0.6.0", "15|0.1.0|0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0"})
+    @CsvSource(delimiter = '|', value = {
+        "21|0.6.0|0.7.0", "19|0.4.0|0.5.0, 0.6.0, 0.7.0", "15|0.1.0|0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0, 0.7.0"})
     void aReplicaBelowTheVersionFloorLearnsItsUpgradePath(int level, String version, String path) {
         try (LiveServer server = start(LiveServer.Kind.GRANARY); TestReplica replica = TestReplica.to(server.port())) {
             replica.ask("REPLCONF", "capa", "eof", "capa", "level:" + level);
