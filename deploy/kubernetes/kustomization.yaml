@@ -9,7 +9,7 @@ resources:
 # The name changes with the content, so that deploy/kubernetes/rollout restarts the pods after a change.
 configMapGenerator:
   - name: granary
-    files: [granary.conf, linearizable.conf, tls.conf]
+    files: [granary.conf, tls.conf]
 # The image built by docker/build-image. Set newName and newTag to use your registry.
 images:
   - name: granary

@@ -114,7 +114,7 @@ backup:
 
 # The pods of the hooks, the backups and helm test.
 jobs:
-  # The default is the image of the nodes. It needs 0.7.0 or later.
+  # The default is the image of the nodes.
   image: ""
   # A hook fails after this time without progress.
   timeoutSeconds: 600

@@ -59,8 +59,7 @@ user {{ $user }} {{ $rules }}
 {{- if .Values.auth.usersSecret }}
 include /etc/granary-users/users.conf
 {{- end }}
-{{- $knowsCodecs := not (regexMatch "^0\\.[0-6]\\." (toString .Values.image.tag)) }}
-{{- if and $knowsCodecs (not (hasKey .Values.directives "rdbcompression")) (has (toString .Values.directives.compression | lower) (list "yes" "true")) }}
+{{- if and (not (hasKey .Values.directives "rdbcompression")) (has (toString .Values.directives.compression | lower) (list "yes" "true")) }}
 # Files and full syncs shrink with the values. The directives below can override this.
 rdbcompression zstd
 repl-compression zstd

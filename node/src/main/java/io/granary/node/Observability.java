@@ -124,7 +124,7 @@ final class Observability {
                         new CompressionFigures(keyspace, configuration.flag("compression"))),
                 new PersistenceSection(
                         copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"),
-                        clients.access()::rolesInUse, keyspace::hasTerms, base.clock()),
+                        base.clock()),
                 new StatsSection(
                         statistics, rates, keyspace.stats(), keyspace::blessedKeys, clients.registry(), copies.replicas(),
                         copies.replication()::streamErrors, services.replicaExpiries()::size,

@@ -134,12 +134,6 @@ public final class AccessControl {
                 .map(AclName::ofLine).collect(Collectors.toSet());
     }
 
-    /** The number of roles that exist, or that the node's own files still declare. */
-    public long rolesInUse() {
-        Stream<String> saved = savedLines().stream().filter(line -> line.startsWith(Role.KEYWORD)).map(line -> AclName.ofLine(line).name());
-        return Stream.concat(users.roles().keySet().stream(), saved).distinct().count();
-    }
-
     private static String quotedIfNeeded(String word) {
         return PLAIN_WORD.matcher(word).matches() ? word : ConfigLine.quoted(word);
     }

@@ -8,8 +8,6 @@ import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 
 /**
  * {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork.
@@ -19,8 +17,8 @@ import java.util.function.LongSupplier;
  * @param timeSeries whether a key may be a time series, which also prevents a downgrade
  */
 public record PersistenceSection(
-        Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, LongSupplier roles,
-        BooleanSupplier timeSeries, Clock clock) implements InfoSection {
+        Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock)
+        implements InfoSection {
 
     @Override
     public String heading() {
@@ -63,13 +61,6 @@ public record PersistenceSection(
         String codecs = persistence.snapshots().codecs().inUse();
         if (!codecs.isEmpty()) {
             out.field("codecs_in_use", codecs);
-        }
-        long roleCount = roles.getAsLong();
-        if (roleCount > 0) {
-            out.field("acl_roles_in_use", roleCount);
-        }
-        if (timeSeries.getAsBoolean()) {
-            out.field("time_series_in_use", 1);
         }
         out.field("last_backup_time", lastBackup.value());
         if (loading || now.loadingBeside()) {

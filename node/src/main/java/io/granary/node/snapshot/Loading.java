@@ -105,7 +105,7 @@ public final class Loading implements ObsoleteFiles.Files {
         own.set(file(), 0);
     }
 
-    /** A node that loads its append-only file never reads the RDB file, but a downgrade has to know its codec. */
+    /** A node that loads its append-only file never reads the RDB file, but INFO shows its codec. */
     private void noteCodec() {
         try (ReadableByteChannel source = disk.open(file()); PlainChannel plain = PlainChannel.ofRdb(source, 0)) {
             plain.read(ByteBuffer.allocate(1));

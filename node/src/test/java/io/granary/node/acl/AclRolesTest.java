@@ -67,17 +67,6 @@ class AclRolesTest {
     }
 
     @Test
-    void aRoleIsInUseUntilTheFileIsSavedWithoutIt() throws IOException {
-        Path file = Files.writeString(directory.resolve("users.acl"), "role app +get\n");
-        try (TestNode node = TestNode.start("--aclfile", file.toString()); Connection client = node.connect()) {
-            run(client, "ACL DELROLE app");
-            assertThat(client.cli("INFO")).contains("acl_roles_in_use:1");
-            run(client, "ACL SAVE");
-            assertThat(client.cli("INFO")).doesNotContain("acl_roles_in_use");
-        }
-    }
-
-    @Test
     void aNodeWithAnInvalidRoleDoesNotStart() {
         assertThatThrownBy(() -> TestNode.start("--role", "app", "nopass")).hasMessageContaining("role declaration 'app', rule 'nopass'");
         assertThatThrownBy(() -> TestNode.start("--role", "app", "--role", "app")).hasStackTraceContaining("Duplicate role");

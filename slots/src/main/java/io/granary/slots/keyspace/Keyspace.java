@@ -9,7 +9,6 @@ import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.Trees;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -694,11 +693,6 @@ public final class Keyspace implements AutoCloseable {
     /** Stands for the present content of a database. Another object means that all keys were replaced at once. */
     public Object content(int database) {
         return databases[database];
-    }
-
-    /** Whether a key of any database may have {@linkplain KeyTerms terms}. */
-    public boolean hasTerms() {
-        return Arrays.stream(databases).anyMatch(database -> !database.terms.isEmpty());
     }
 
     /** The index of a database. As {@link #content}, it is another object after the database was swapped or replaced. */

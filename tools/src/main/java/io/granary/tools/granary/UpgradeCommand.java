@@ -63,8 +63,7 @@ final class UpgradeCommand implements Callable<Integer> {
     private boolean sameVersion;
 
     @Option(names = "--to-version", paramLabel = "VERSION",
-            description = "the installed version, such as 0.6.0. Use it for every downgrade. A cluster with ACL roles or time series, "
-                    + "or with lz4 or zstd in rdbcompression or repl-compression, requires this option")
+            description = "the installed version, such as 0.7.0. Use it for every downgrade")
     private @Nullable String version;
 
     @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")
@@ -86,13 +85,10 @@ final class UpgradeCommand implements Callable<Integer> {
         RestartCommand command = way.restart();
         Usage.require(options.spec(), command.namesTheNode(), "the command must contain {node}, {host} or {port}: it restarts one node");
         Usage.require(options.spec(), version == null || version.matches("\\d+\\.\\d+\\.\\d+"),
-                "--to-version needs a version such as 0.6.0");
+                "--to-version needs a version such as 0.7.0");
         Survey survey = options.cluster(node).members();
         requireOneCommandEach(survey, command);
         VersionCheck.requireRestartable(survey, version);
-        if (version == null) {
-            VersionCheck.requireRestartableByAnyVersion(survey);
-        }
         List<Address> seeds = survey.reports().stream().map(NodeReport::address).filter(address -> address.port() != 0).toList();
         Instant begun = since != null ? since : RollingUpgrade.beginning(survey);
         touched = since != null;

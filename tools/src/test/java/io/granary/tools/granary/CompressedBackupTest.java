@@ -65,12 +65,4 @@ class CompressedBackupTest extends EmbeddedStories {
             assertThat(Run.expecting(1, "restore", any, backup.toString(), "--replace").err()).contains("the compressed data is truncated");
         }
     }
-
-    @Test
-    void aDowngradeIsRefusedBeforeAnyRestart() throws IOException {
-        String any = start();
-        assertThat(Run.of("upgrade", any, "--run", "false {node}", "--to-version", "0.6.0").err())
-                .contains("0.6.0 cannot read (rdbcompression=zstd)", "CONFIG SET rdbcompression yes");
-        assertThat(Run.of("upgrade", any, "--run", "false {node}").err()).contains("Name the installed version with --to-version");
-    }
 }

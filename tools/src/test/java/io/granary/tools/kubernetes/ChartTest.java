@@ -129,7 +129,6 @@ class ChartTest {
     @Test
     void compressionAlsoCompressesFilesAndFullSyncs() throws IOException {
         assertThat(render(SECRET, "--set=directives.compression=yes")).contains("rdbcompression zstd", "repl-compression zstd");
-        assertThat(render(SECRET, "--set=directives.compression=yes,image.tag=0.6.0,storage.size=9Gi")).doesNotContain("zstd");
         assertThat(render(SECRET, "--set=directives.compression=yes,directives.rdbcompression=yes,storage.size=9Gi"))
                 .doesNotContain("zstd");
     }

@@ -113,7 +113,7 @@ class ManifestsTest {
                 .containsExactlyInAnyOrderElementsOf(Stream.concat(claimed, listed).toList());
         assertThat(pod.getSpec().getVolumes()).filteredOn(volume -> volume.getConfigMap() != null).hasSize(1)
                 .allSatisfy(volume -> assertThat(manifests.named(ConfigMap.class, volume.getConfigMap().getName()).getData())
-                        .containsKeys("granary.conf", "linearizable.conf", "tls.conf"));
+                        .containsKeys("granary.conf", "tls.conf"));
     }
 
     @Test

@@ -123,48 +123,10 @@ class RolloutTest {
     }
 
     @Test
-    void noPodIsDowngradedWhileAFileIsCompressed() throws IOException {
-        addPod(true, true);
-        image = "granary:0.6.0";
-        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
-            node.call("CONFIG", "SET", "rdbcompression", "zstd");
-            node.call("SAVE");
-            node.call("CONFIG", "SET", "rdbcompression", "yes");
-            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("(rdb_file=zstd)");
-            node.call("SAVE");
-        }
-        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
-    }
-
-    @Test
-    void noPodIsDowngradedWhileARoleExists() throws IOException {
-        addPod(true, true);
-        image = "granary:0.6.0";
-        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
-            node.call("ACL", "SETROLE", "reader", "+get");
-            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("has ACL roles, which 0.6.0 does not know");
-            node.call("ACL", "DELROLE", "reader");
-        }
-        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
-    }
-
-    @Test
-    void noPodIsDowngradedWhileATimeSeriesExists() throws IOException {
-        addPod(true, true);
-        image = "granary:0.6.0";
-        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
-            node.call("TS.CREATE", "without-labels");
-            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("has time series, which 0.6.0 cannot read");
-            node.call("DEL", "without-labels");
-        }
-        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
-    }
-
-    @Test
     void noPodIsDowngradedBelowTheVersionFloor() throws IOException {
         addPod(true, true);
-        image = "registry:5000/granary:0.5.0@sha256:abc";
-        assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("Downgrade to 0.6.0 first");
+        image = "registry:5000/granary:0.6.0@sha256:abc";
+        assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("Downgrade to 0.7.0 first");
         image = "registry:5000/granary:0.10.0";
         assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
     }

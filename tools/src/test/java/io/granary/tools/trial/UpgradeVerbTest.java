@@ -36,7 +36,7 @@ class UpgradeVerbTest extends ClusterStories {
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
     /** The last release is built from an archive of its sources, which names no commit. */
-    private static final String FORMER_BUILD = "granary 0.6.0 (commit unknown)";
+    private static final String FORMER_BUILD = "granary 0.7.0 (commit unknown)";
     private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
 
     private Program former;
@@ -81,8 +81,8 @@ class UpgradeVerbTest extends ClusterStories {
         assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--timeout", "2").err())
                 .contains("has not restarted: its process is the same as before");
         assertThat(Run.expecting(2, "upgrade", any, "--run", "restart {host}").err()).contains("several nodes have the same command");
-        assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.5.0").err())
-                .contains("cannot share a cluster with 0.5.0. Downgrade to 0.6.0 first");
+        assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.6.0").err())
+                .contains("cannot share a cluster with 0.6.0. Downgrade to 0.7.0 first");
     }
 
     @Test
