@@ -43,11 +43,8 @@ final class HandOverRecovery {
         claims.add(claim);
     }
 
-    /** Release 0.2 hides a claim that is stored with a lower epoch than the config epoch. */
     List<OpenHandOver> stored() {
-        return claims.stream()
-                .map(open -> new OpenHandOver(Stage.CLAIM, open.job(), open.slots(), open.other(), state.myself.configEpoch()))
-                .toList();
+        return List.copyOf(claims);
     }
 
     boolean isEmpty() {

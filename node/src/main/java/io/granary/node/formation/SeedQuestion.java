@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /** One exchange with a seed over its port for clients, until a deadline in the clock's nanoseconds. */
 record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
@@ -53,10 +54,9 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
         };
     }
 
-    /** The seed's settings as {@link FormationSettings#text}; empty if it has not told them. An older release lacks the last number. */
+    /** The seed's settings as {@link FormationSettings#text}; empty if it has not told them. */
     private static String plan(Map<String, String> values) {
-        return values.isEmpty() ? ""
-                : String.join(" ", FormationSettings.DIRECTIVES.stream().map(name -> values.getOrDefault(name, "0")).toList());
+        return FormationSettings.DIRECTIVES.stream().filter(values::containsKey).map(values::get).collect(Collectors.joining(" "));
     }
 
     /** The values in the reply of CONFIG GET. */

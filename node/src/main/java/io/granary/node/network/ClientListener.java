@@ -248,22 +248,15 @@ public final class ClientListener implements AutoCloseable {
         try {
             Files.deleteIfExists(path);
             unixSockets.add(listenUnix(type, new DomainSocketAddress(path.toString())));
-            applyUnixGroupOrWarn();
+            applyUnixGroup();
             int mode = unixSocketMode.intValue();
             if (mode != 0) {
                 Files.setPosixFilePermissions(path, permissions(mode));
             }
         } catch (IOException e) {
             throw new StartFailure("Failed opening Unix socket: " + path + ": " + DiskReason.of(e));
-        }
-    }
-
-    /** Releases up to 0.4.0 have started with any group, so their configurations must still do. */
-    private void applyUnixGroupOrWarn() {
-        try {
-            applyUnixGroup();
         } catch (BadValueException e) {
-            log.warning("unixsocketgroup is not set on " + unixPath + ": " + e.getMessage());
+            throw new StartFailure("Failed opening Unix socket: " + path + ": " + e.getMessage());
         }
     }
 

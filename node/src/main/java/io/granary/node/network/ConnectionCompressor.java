@@ -23,7 +23,7 @@ public final class ConnectionCompressor implements AutoCloseable {
         return new ConnectionCompressor(target -> Compressor.of(codec, Envelope.COMMANDS, target));
     }
 
-    /** For a standby site of version 0.6.0. */
+    /** For a link between sites on which one end lacks the native libraries of the codecs. */
     public static ConnectionCompressor deflate() {
         return new ConnectionCompressor(Compressor::deflate);
     }

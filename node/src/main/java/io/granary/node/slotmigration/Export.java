@@ -274,12 +274,7 @@ final class Export implements Runnable {
         if (own == null) {
             return null;
         }
-        try {
-            return Codec.common(own, Codec.named(timeout.await(() -> open.order(settings.patienceMs(), "CLUSTER", "SYNCSLOTS", "CODEC"))));
-        } catch (NodeConnection.Refusal _) {
-            // version 0.6.0 does not know the request, and BEGIN reports any other reason
-            return null;
-        }
+        return Codec.common(own, Codec.named(timeout.await(() -> open.order(settings.patienceMs(), "CLUSTER", "SYNCSLOTS", "CODEC"))));
     }
 
     private String[] begin(boolean compressed) {

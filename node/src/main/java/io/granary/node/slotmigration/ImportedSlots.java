@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * <p>Replicas get the data in the replication stream, which also tells them the slots. So the replicas hide these keys, too, and a
  * replica that is promoted during the migration removes the incomplete data. A snapshot names the imports that are open at its
- * moment. The stream also repeats them regularly, for the base files of commands that 0.6.0 writes. Redis and Valkey would treat
- * these requests as errors in the stream. So if one of the replicas runs Redis or Valkey, no replica is told.
+ * moment. Redis and Valkey would treat these requests as errors in the stream. So no replica is told while one of them runs Redis
+ * or Valkey, and the stream repeats the open imports regularly.
  */
 final class ImportedSlots implements OpenImports {
 

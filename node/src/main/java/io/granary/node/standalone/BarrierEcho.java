@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * This node's end of the owner's {@link ForwardingBarrier}. It echoes each probe after the requests that clients have sent to this node so
- * far. An owner of release 0.6.0 answers {@link #INTRODUCTION} with an error, and sends no probes.
+ * far.
  */
 final class BarrierEcho extends ClosingHandler {
 

@@ -20,10 +20,9 @@ record FinalChecks(PlayCluster cluster) {
     /** No step replaces a single file, so a node must not take a crash for that. */
     private static final List<String> FAULTS = List.of("== CRITICAL ==", "was replaced while this node was down");
 
-    /** No slot is migrating or importing, because the steps move only whole slots. The last release may open one after a kill. */
+    /** No slot is migrating or importing, because the steps move only whole slots. */
     String findOpenSlots() {
-        boolean open = cluster.conditions().course() != Course.WITH_LAST_RELEASE
-                && cluster.runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
+        boolean open = cluster.runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
         return open ? "a node has an open slot" + cluster.describe() : null;
     }
 

@@ -65,21 +65,12 @@ final class PlayCluster extends JvmCluster {
         launch(conditions.voting() == Voting.WITNESS ? plan.withWitness() : plan, (_, disk) -> disk);
         try {
             if (conditions.course() == Course.WITH_LAST_RELEASE) {
-                addReleased(NodePorts.next(), knownToLastRelease(all));
+                addReleased(NodePorts.next(), all);
             }
         } catch (RuntimeException | AssertionError missing) {
             close();
             throw missing;
         }
-    }
-
-    /** The last release compresses neither whole files nor full syncs. */
-    private static List<String> knownToLastRelease(List<String> directives) {
-        List<String> known = new ArrayList<>(directives);
-        for (int at; (at = known.indexOf("zstd")) > 0; ) {
-            known.subList(at - 1, at + 1).clear();
-        }
-        return known;
     }
 
     private void addReleased(int port, List<String> directives) {

@@ -25,6 +25,6 @@ class RandomStepsTest {
 
     @Test
     void aClusterWithANodeOfTheLastReleaseKeepsItsPromises() {
-        Plays.ofClusters(1, Course.WITH_LAST_RELEASE, Features::someOfLastRelease);
+        Plays.ofClusters(1, Course.WITH_LAST_RELEASE, Features::some);
     }
 }

@@ -7,7 +7,7 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
-/** An endless stream of deflate (RFC 1951) without an envelope. Version 0.6.0 has no other codec for the link between sites. */
+/** An endless stream of deflate (RFC 1951) without an envelope. The link between sites uses it if one end cannot load Zstandard. */
 final class Deflate {
 
     private Deflate() {}

@@ -126,10 +126,7 @@ public final class ClusterPromise {
     public Optional<String> uncountedReplica() {
         for (NodeReport primary : owners().filter(each -> counted(each) >= 0).toList()) {
             List<NodeReport> replicas = eligible(survey, primary);
-            // release 0.6 keeps no record beside Redis, so only the primary knows its set
-            boolean recorded = !primary.info().text("in_sync_set").isEmpty();
-            if (counted(primary) < replicas.size()
-                    || (recorded && replicas.stream().anyMatch(each -> each.info().number("write_quorum_counted") == 0))) {
+            if (counted(primary) < replicas.size() || replicas.stream().anyMatch(each -> each.info().number("write_quorum_counted") == 0)) {
                 return Optional.of("a replica of " + primary.address() + " does not count for its quorum yet");
             }
         }

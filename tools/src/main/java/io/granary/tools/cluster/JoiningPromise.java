@@ -2,7 +2,6 @@ package io.granary.tools.cluster;
 
 import io.granary.node.config.Promise;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,33 +30,15 @@ public final class JoiningPromise {
                         + ", which cannot keep the promise of this cluster; nothing was changed. Start it with Granary, or run "
                         + survey.command("promise", "off"));
             }
-        } else if (arePrimariesLinearizable() && !isLinearizable(newcomer)) {
+        } else if (survey.answeringOwners().stream().allMatch(JoiningPromise::isLinearizable) && !isLinearizable(newcomer)) {
             throw new IOException(newcomer.address() + " lacks cluster-write-quorum or cluster-linearizable-reads, which the primaries of "
                     + "this cluster have; nothing was changed. Start it with both, or let new nodes take them over: "
                     + survey.command("promise", "on"));
         }
     }
 
-    private boolean arePrimariesLinearizable() throws IOException {
-        for (NodeReport primary : survey.answeringOwners()) {
-            if (!isLinearizable(primary)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /** Version 0.2 has the directive, but does not show it in INFO. */
-    private boolean isLinearizable(NodeReport node) throws IOException {
-        Optional<NodePromise> told = NodePromise.of(node);
-        if (told.isPresent() || !node.isGranary()) {
-            return told.filter(NodePromise::linearizable).isPresent();
-        }
-        try {
-            return Replies.setting(links.call(node, "CONFIG", "GET", "cluster-linearizable-reads")).equals("yes");
-        } catch (ErrorReply _) {
-            return false;
-        }
+    private static boolean isLinearizable(NodeReport node) {
+        return NodePromise.of(node).filter(NodePromise::linearizable).isPresent();
     }
 
     /** Waits until the node, which has joined, has the promise in force and on its disk. Call this before the node gets data. */

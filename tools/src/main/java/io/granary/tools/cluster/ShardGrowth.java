@@ -46,9 +46,9 @@ public record ShardGrowth(@Nullable NodeReport owner, Map<NodeReport, SlotSet> a
                 exceeds(limit, presentBytes(limit.group(), all) + unusedReserves(node, limit, all), arrivingBytes(limit.group(), all)));
     }
 
-    /** Whether the primary's evictions keep the shard within a limit. A replica may have a lower one, and 0.6.0 evicts for no slot. */
+    /** Whether the primary's evictions keep the shard within a limit. A replica may have a lower one. */
     private static boolean evictsFor(MemoryLimit limit, NodeReport primary) {
-        return !primary.version().startsWith("granary 0.6.") && limit.in(MemoryLimit.of(primary)).filter(limit::isAtLeast).isPresent();
+        return limit.in(MemoryLimit.of(primary)).filter(limit::isAtLeast).isPresent();
     }
 
     /** @param counted the bytes that count of a holder's keys in a group */

@@ -40,7 +40,7 @@ final class PromiseCommand implements Callable<Integer> {
         PromiseSwitch change = new PromiseSwitch(survey, options.access(), options.deadline(), text -> screen.say("... " + text));
         ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF
                 ? change.turnOff() : change.turnOn(wanted))
-                .orElseThrow(() -> new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on"));
+                .orElseThrow(() -> new IOException("no node of this cluster reports a promise, which only Granary has"));
         survey.unreachable().forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));
         if (wanted == Promise.OFF) {
             screen.say("The promise is off, and each node has its own directives again");

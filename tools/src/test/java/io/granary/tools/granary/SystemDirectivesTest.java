@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
@@ -86,9 +87,8 @@ class SystemDirectivesTest {
             assertThat(client.cli("CONFIG", "SET", "unixsocketgroup", "unknown")).contains("there is no group unknown");
             assertThat(Files.getAttribute(socket, "posix:group")).hasToString("bin");
         }
-        try (TestNode node = TestNode.start("--unixsocket", socket.toString(), "--unixsocketgroup", "unknown")) {
-            assertThat(node.log()).contains("there is no group unknown");
-        }
+        assertThatThrownBy(() -> TestNode.start("--unixsocket", socket.toString(), "--unixsocketgroup", "unknown").close())
+                .hasMessageContaining("Failed opening Unix socket").hasMessageContaining("there is no group unknown");
     }
 
     @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node of 0.6.0 gets and sends plain snapshots and slots, although its peer compresses everything. */
+/** A node of the last release exchanges compressed snapshots and slots with this version. */
 @Tag("system")
 class CodecsWithLastReleaseTest {
 
@@ -29,7 +29,8 @@ class CodecsWithLastReleaseTest {
     void itIsTheTargetAndTheSourceOfAMigrationAndTheReplicaAndThePrimaryOfAFullSync() throws IOException {
         Program released = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
         TrialNode old = new TrialNode(released, NodePorts.next(), folder.resolve("released"),
-                List.of("--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no"));
+                List.of("--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no",
+                        "--rdbcompression", "zstd", "--repl-compression", "zstd"));
         old.start();
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--rdbcompression", "zstd", "--repl-compression", "zstd",
                 "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes");

@@ -12,7 +12,6 @@ import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +24,6 @@ class LargeValuesBetweenReleasesTest {
 
     private static final int SHARDS = 3;
     private static final int VALUE_BYTES = 1_500_000;
-    /** The last release does not have these. */
-    private static final EnumSet<LargeValue> NEWER_TYPES = EnumSet.of(LargeValue.TIME_SERIES);
 
     @TempDir
     private Path folder;
@@ -41,7 +38,7 @@ class LargeValuesBetweenReleasesTest {
             TrialNode first = cluster.nodes().getFirst();
             String tag = TrialCluster.tagOf(first);
             try (Connection client = Connection.to(first.address().port())) {
-                for (LargeValue value : EnumSet.complementOf(NEWER_TYPES)) {
+                for (LargeValue value : LargeValue.values()) {
                     value.create(client, tag + value, VALUE_BYTES);
                 }
             }

@@ -43,7 +43,6 @@ final class StandaloneJobs extends ClientThreads {
     private final Queue<String> events = new ConcurrentLinkedQueue<>();
     private final long begunNanos = System.nanoTime();
     private volatile int kills;
-    private volatile boolean stopsLastRelease;
     private volatile boolean adds = true;
 
     private interface Step {
@@ -78,7 +77,7 @@ final class StandaloneJobs extends ClientThreads {
                     note(client + " has lost its connection after job " + numbers + ": " + failure.getMessage());
                     lostConnections.incrementAndGet();
                     int now = kills;
-                    if (now == killsAtLastLoss && !stopsLastRelease) {
+                    if (now == killsAtLastLoss) {
                         faults.add(client + " has lost one connection too many after " + now + " kills");
                     }
                     killsAtLastLoss = now;
@@ -115,15 +114,6 @@ final class StandaloneJobs extends ClientThreads {
     void killing(Object node) {
         note("kill " + node);
         kills = kills + 1;
-    }
-
-    /** Stops a node of release 0.6.0. It accepts and closes connections while it shuts down, so a client may lose several. */
-    void stopLastRelease(TrialNode node) throws IOException {
-        killing(node);
-        stopsLastRelease = true;
-        node.stop();
-        killing(node);
-        stopsLastRelease = false;
     }
 
     /** The number of jobs that workers have finished. */

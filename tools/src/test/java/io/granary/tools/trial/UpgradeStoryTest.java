@@ -94,7 +94,8 @@ class UpgradeStoryTest extends ClusterStories {
 
     private void upgrade(TrialNode node, StandaloneJobs jobs) throws IOException {
         // all nodes share the port of the standalone server, so some clients are connected to this one
-        jobs.stopLastRelease(node);
+        jobs.killing(node);
+        node.stop();
         node.startAs(present);
         cluster.awaitSettled();
     }

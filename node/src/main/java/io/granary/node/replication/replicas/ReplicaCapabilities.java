@@ -119,7 +119,7 @@ final class ReplicaCapabilities {
         }
     }
 
-    /** Parses the ID of a node, a colon, and a session, which only a primary of release 0.6 needs. Returns null for any other text. */
+    /** Parses the ID of a node, a colon, and a session, which is ignored. Returns null for any other text. */
     private static @Nullable NodeId identity(String text) {
         boolean valid = text.indexOf(':') == NodeId.LENGTH && NodeId.isValid(text.substring(0, NodeId.LENGTH));
         return valid ? new NodeId(text.substring(0, NodeId.LENGTH)) : null;

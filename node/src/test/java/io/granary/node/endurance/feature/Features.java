@@ -127,11 +127,6 @@ public final class Features {
         return chosen;
     }
 
-    /** As {@link #some}, without the features that the last release lacks. */
-    public static List<Feature> someOfLastRelease(long seed) {
-        return some(seed).stream().filter(feature -> !(feature instanceof TimeSeries)).toList();
-    }
-
     /** A few features for a simulation, or the features that {@code -Dgranary.features} names, and always {@link RestingKeys}. */
     public static List<Feature> few(RandomGenerator random) {
         List<Feature> all = new ArrayList<>(withoutRealThreads());

@@ -16,7 +16,6 @@ import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Errors;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -76,7 +75,8 @@ final class LinkReports {
             if (other == null) {
                 replies.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.takeOver(runner, words == 4)));
             } else {
-                replies.defer(call, TAKE_OVER_MS, () -> takeOverAt(other, words == 4));
+                List<String> request = words == 4 ? List.of("TAKEOVER", STOPPED) : List.of("TAKEOVER");
+                replies.defer(call, TAKE_OVER_MS, () -> replies.forward(other, TAKE_OVER_MS, request));
             }
         } else if (call.is(2, "CHECK")) {
             FollowPlan intended = FollowCommands.plan(call);
@@ -118,16 +118,5 @@ final class LinkReports {
         } else {
             replies.defer(call, REPLY_TIMEOUT_MS, () -> replies.forward(runner, REPLY_TIMEOUT_MS, words));
         }
-    }
-
-    private Frame takeOverAt(NodeView runner, boolean writersStopped) throws IOException {
-        if (writersStopped) {
-            Frame answer = replies.forward(runner, TAKE_OVER_MS, List.of("TAKEOVER", STOPPED));
-            // a node of release 0.1 does not know this argument, and takes over without it
-            if (!answer.isError() || !answer.text().equals(Errors.SYNTAX.text())) {
-                return answer;
-            }
-        }
-        return replies.forward(runner, TAKE_OVER_MS, List.of("TAKEOVER"));
     }
 }
