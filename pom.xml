@@ -643,9 +643,8 @@
         <granary.tier>system</granary.tier>
         <granary.tags>(system | either) &amp; !soak</granary.tags>
       </properties>
-      <!-- Applications that use the packaged modules "testing" and "node", each with the library versions of its platform. -->
+      <!-- Applications that use the packaged module "testing", each with the library versions of its platform. -->
       <modules>
-        <module>testing/applications/embedded-nodes</module>
         <module>testing/applications/spring-boot-3</module>
         <module>testing/applications/spring-boot-4</module>
       </modules>

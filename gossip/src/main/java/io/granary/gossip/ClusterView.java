@@ -125,11 +125,6 @@ public final class ClusterView {
         return nodes.stream().filter(node -> primary.equals(node.primary())).toList();
     }
 
-    /** As {@link #ownedBy}, for programs that embed nodes. */
-    public SlotBitmap slotsOf(NodeView node) {
-        return new SlotBitmap(ownedBy(node));
-    }
-
     /** The slots that a node owns. */
     public SlotSet ownedBy(NodeView node) {
         BitSet owned = new BitSet(Slot.COUNT);

@@ -2,7 +2,6 @@ package io.granary.node.cluster;
 
 import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.EpollHandler;
-import io.granary.node.system.NioEventLoops;
 import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -19,8 +18,8 @@ record BusTransport(
         EventLoopGroup group, Class<? extends ServerSocketChannel> server, Class<? extends SocketChannel> socket) {
 
     static BusTransport best(ThreadFactory threads) {
-        if (NioEventLoops.NETTY_4_1 || !Epoll.isAvailable()) {
-            return new BusTransport(NioEventLoops.of(1, threads), NioServerSocketChannel.class, NioSocketChannel.class);
+        if (!Epoll.isAvailable()) {
+            return new BusTransport(ClosingEventLoops.nio(1, threads), NioServerSocketChannel.class, NioSocketChannel.class);
         }
         EventLoopGroup epoll =
                 new ClosingEventLoops(1, threads, EpollHandler.factory(DefaultSelectStrategyFactory.INSTANCE));

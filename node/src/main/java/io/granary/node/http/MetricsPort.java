@@ -10,7 +10,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.RefusedAddress;
 import io.granary.node.process.StartFailure;
-import io.granary.node.system.NioEventLoops;
+import io.granary.node.system.ClosingEventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -88,7 +88,7 @@ public final class MetricsPort implements AutoCloseable {
             return;
         }
         connections = 0;
-        group = NioEventLoops.of(1, threads.forEventLoops("metrics"));
+        group = ClosingEventLoops.nio(1, threads.forEventLoops("metrics"));
         for (BindAddress address : BindAddresses.of(bind.value())) {
             InetSocketAddress wanted = new InetSocketAddress(address.socketHost(), number);
             ChannelFuture bound = bootstrap().bind(wanted).awaitUninterruptibly();

@@ -150,14 +150,11 @@ public final class NodeConnector {
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
                 .option(ChannelOption.ALLOCATOR, loops.allocator())
+                .option(ChannelOption.RECVBUF_ALLOCATOR, buffers)
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         network.opening(channel);
-                        if (buffers != null) {
-                            // not as an option of the connection: Netty 4.1 gives this option another name
-                            channel.config().setRecvByteBufAllocator(buffers);
-                        }
                         if (encryption != null) {
                             encryption.accept(channel);
                         }

@@ -3,7 +3,6 @@ package io.granary.node.network;
 import io.granary.node.client.ClientSession;
 import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.EpollHandler;
-import io.granary.node.system.NioEventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -60,7 +59,7 @@ public enum Transport {
 
     /** Why a node on Linux has to use the slower sockets of Java, or null. */
     public @Nullable String shortcoming() {
-        return this != NIO || !LINUX || NioEventLoops.NETTY_4_1 || Epoll.isAvailable() ? null
+        return this != NIO || !LINUX || Epoll.isAvailable() ? null
                 : "The node uses the slower sockets of Java (io-transport nio), because epoll is not available" + obstacle();
     }
 
@@ -80,12 +79,11 @@ public enum Transport {
     }
 
     private boolean isAvailable() {
-        boolean any = !NioEventLoops.NETTY_4_1;
         return switch (this) {
-            case EPOLL -> any && Epoll.isAvailable();
-            case IO_URING -> any && IoUring.isAvailable();
+            case EPOLL -> Epoll.isAvailable();
+            case IO_URING -> IoUring.isAvailable();
             // The image for Linux does not have these classes.
-            case KQUEUE -> MAC && any && KQueue.isAvailable();
+            case KQUEUE -> MAC && KQueue.isAvailable();
             case NIO -> true;
         };
     }
@@ -103,7 +101,7 @@ public enum Transport {
             case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new, Transport::hungUp));
             case IO_URING -> eventLoops(count, threads, BufferRing.ioHandlerFactory());
             case KQUEUE -> eventLoops(count, threads, KQueueIoHandler.newFactory());
-            case NIO -> NioEventLoops.of(count, threads);
+            case NIO -> ClosingEventLoops.nio(count, threads);
         };
     }
 

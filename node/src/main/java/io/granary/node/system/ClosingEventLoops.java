@@ -5,6 +5,7 @@ import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.Map;
@@ -36,6 +37,11 @@ public final class ClosingEventLoops extends MultiThreadIoEventLoopGroup {
 
     public ClosingEventLoops(int count, ThreadFactory threads, IoHandlerFactory transport) {
         this(count, threads, transport, new ConcurrentHashMap<>());
+    }
+
+    /** Event loops that use Java NIO, which works on every platform. */
+    public static ClosingEventLoops nio(int count, ThreadFactory threads) {
+        return new ClosingEventLoops(count, threads, NioIoHandler.newFactory());
     }
 
     /** An event loop whose transport may run its tasks ({@link UringHandler}). It reports the faults of scheduled tasks. */

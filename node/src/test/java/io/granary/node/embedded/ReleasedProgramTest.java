@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
-import io.granary.gossip.SlotBitmap;
 import io.granary.node.kit.JedisClients;
+import io.granary.slots.SlotSet;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class ReleasedProgramTest {
             ClusterView view = replica.view();
             assertThat(view.myself().primary()).isEqualTo(id);
             assertThat(view.owner(0)).isEqualTo(view.node(id));
-            SlotBitmap slots = view.slotsOf(view.owner(0));
+            SlotSet slots = view.ownedBy(view.owner(0));
             assertThat(slots.size()).isEqualTo(ClusterView.SLOTS);
             assertThat(slots).hasToString("0-16383");
             assertThat(view.nodes()).hasSize(2).extracting(each -> each.id().hex())

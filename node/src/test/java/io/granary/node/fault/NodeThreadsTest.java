@@ -10,7 +10,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.Shutdown;
 import io.granary.node.system.Clock;
-import io.granary.node.system.NioEventLoops;
+import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.Uncaught;
 import io.granary.slots.kit.Connection;
 import io.netty.channel.EventLoopGroup;
@@ -69,7 +69,7 @@ class NodeThreadsTest {
 
     @Test
     void anEventLoopReportsTheFaultsOfScheduledTasks() {
-        EventLoopGroup loops = NioEventLoops.of(1, threads.forEventLoops("loop"));
+        EventLoopGroup loops = ClosingEventLoops.nio(1, threads.forEventLoops("loop"));
         try {
             loops.schedule(this::fail, 1, MILLISECONDS);
             loops.schedule(Executors.callable(this::fail), 1, MILLISECONDS);

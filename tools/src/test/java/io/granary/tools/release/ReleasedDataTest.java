@@ -64,7 +64,7 @@ final class ReleasedDataTest {
             await().until(() -> node.view().ok());
             ClusterView view = node.view();
             assertThat(node.id()).isEqualTo(PRIMARY);
-            assertThat(view.slotsOf(view.myself()).size()).isEqualTo(ClusterView.SLOTS);
+            assertThat(view.ownedBy(view.myself()).size()).isEqualTo(ClusterView.SLOTS);
             assertThat(view.node(REPLICA).primary()).isEqualTo(PRIMARY);
             assertThat(view.currentEpoch()).isGreaterThanOrEqualTo(EPOCH);
             assertThat(primaries(cluster)).hasSize(1);

@@ -27,7 +27,7 @@ import io.granary.node.process.RefusedAddress;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
 import io.granary.node.system.Clock;
-import io.granary.node.system.NioEventLoops;
+import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.tls.NodeTls;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
@@ -159,7 +159,7 @@ public final class SentinelPort implements NodeFeature {
         if (secured != 0 && !has("standalone-tls-port")) {
             throw new StartFailure("sentinel-tls-port needs standalone-tls-port.");
         }
-        thread = NioEventLoops.of(1, node.faults().threads().forEventLoops("sentinel"));
+        thread = ClosingEventLoops.nio(1, node.faults().threads().forEventLoops("sentinel"));
         Users users = users();
         listen(plain, false, users);
         listen(secured, true, users);

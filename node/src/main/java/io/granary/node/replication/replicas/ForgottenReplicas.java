@@ -48,7 +48,7 @@ public final class ForgottenReplicas {
             return;
         }
         // such a primary has waited for no replica at its start, and has no file that could name its branch
-        boolean blank = !history.hasHistory() && cluster.slotsOf(cluster.myself()).isEmpty();
+        boolean blank = !history.hasHistory() && cluster.ownedBy(cluster.myself()).isEmpty();
         if (blank || cluster.node(replica) == null || !replication.dataset().branch().equals(HistoryIds.branchOf(historyId))
                 || (replication.inSync().protectsWritesOf(replica) && forksBefore(historyId, capabilities.committedOffset()))) {
             throw new CommandException(PeerRefusal.LATER_WRITES_ERROR);
