@@ -8,8 +8,10 @@ import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.Run;
@@ -34,9 +36,11 @@ final class ReleasedDataTest {
     private static final Path SHARD = Path.of("src/test/resources/release-0.4.0");
     private static final Path VOTERS = Path.of("src/test/resources/release-0.5.0");
     private static final Path COMPRESSED = Path.of("src/test/resources/release-0.6.0");
+    private static final Path CODECS = Path.of("src/test/resources/release-0.7.0");
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
+    private static final int TIMEOUT_MS = 5000;
 
     @TempDir
     private Path folder;
@@ -55,7 +59,7 @@ final class ReleasedDataTest {
     }
 
     private static List<NodeReport> primaries(EmbeddedCluster cluster) {
-        return Survey.of(List.of(Address.parse(cluster.node(0).address())), Access.within(5000)).primaries();
+        return Survey.of(List.of(Address.parse(cluster.node(0).address())), Access.within(TIMEOUT_MS)).primaries();
     }
 
     private void assertPrimaryOpens() throws IOException {
@@ -201,6 +205,54 @@ final class ReleasedDataTest {
         }
     }
 
+    /** Each node leads in turn, with the data of its own files. */
+    @Simulated
+    @Tag("system")
+    void compressedFilesWithTimeSeriesAndRolesOpen() throws IOException {
+        List<TrialNode> nodes = List.of(
+                nodeOf(CODECS, "zstd", 11411, "yes"), nodeOf(CODECS, "lz4", 11412, "yes"), nodeOf(CODECS, "commands", 11413, "yes"));
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
+        try {
+            for (TrialNode node : nodes) {
+                node.start();
+            }
+            soon.until(() -> Run.of("status", nodes.getFirst().address().toString()).out().contains("Survives: the loss of any one node"));
+            for (TrialNode node : nodes) {
+                if (!node.info("replication").text("role").equals("master")) {
+                    Run.expecting(0, "failover", node.address().toString(), node.address().toString());
+                }
+                try (Connection client = Connection.open(node.address(), TIMEOUT_MS)) {
+                    assertThat(samples(client, "{t}raw")).containsExactly("100 1.5", "200 2.25", "1100 4", "1200 8");
+                    assertThat(samples(client, "{t}sums")).containsExactly("0 3.75", "1000 12");
+                    assertThat(client.call("TS.QUERYINDEX", "room=kitchen").items()).extracting(Frame::text).containsExactly("{t}raw");
+                    assertThat(client.call("CMS.QUERY", "sketch", "item").items()).extracting(Frame::text).containsExactly("5");
+                    assertThat(client.call("FT.SEARCH", "vectors", "*=>[KNN 1 @v $v]", "NOCONTENT", "PARAMS", 2, "v", "aaa@", "DIALECT", 2)
+                            .items()).extracting(Frame::text).containsExactly("1", "vector:1");
+                }
+                assertThat(node.ask("ACL", "DRYRUN", "shop", "GET", "shop:1")).isEqualTo("OK");
+                assertThat(node.ask("DBSIZE")).isEqualTo(Integer.toString(ReleasedKeys.count() + 4));
+            }
+            for (TrialNode node : nodes) {
+                assertThat(node.info("stats").number("sync_full")).as("each node has loaded its own files").isZero();
+            }
+            for (String key : List.of("{t}raw", "{t}sums", "sketch", "vector:1")) {
+                nodes.getLast().ask("DEL", key);
+            }
+            for (TrialNode node : nodes) {
+                Run.expecting(0, "failover", node.address().toString(), node.address().toString());
+                ReleasedKeys.assertIntact(node.address(), 0);
+            }
+        } finally {
+            nodes.forEach(TrialNode::kill);
+        }
+    }
+
+    /** The timestamp and value of each sample, including the open bucket of a compaction. */
+    private static List<String> samples(Connection client, String series) throws IOException {
+        return client.call("TS.RANGE", series, "-", "+", "LATEST").items().stream()
+                .map(sample -> sample.items().getFirst().text() + " " + sample.items().getLast().text()).toList();
+    }
+
     private static TrialNode leader(TrialNode primary, TrialNode replica) throws IOException {
         return primary.info("replication").text("role").equals("master") ? primary : replica;
     }
@@ -223,7 +275,7 @@ final class ReleasedDataTest {
                     0, "restore", cluster.node(0).address(), FILES.resolve("backup").toString()).out();
             assertThat(restored).contains("Restored " + ReleasedKeys.count() + " keys from 3 files");
             List<NodeReport> primaries = Survey.spreadingFrom(
-                    List.of(Address.parse(cluster.node(0).address())), Access.within(5000)).primaries();
+                    List.of(Address.parse(cluster.node(0).address())), Access.within(TIMEOUT_MS)).primaries();
             assertThat(primaries).hasSize(2);
             for (NodeReport primary : primaries) {
                 ReleasedKeys.assertIntact(primary);
