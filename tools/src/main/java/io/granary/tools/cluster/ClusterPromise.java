@@ -114,9 +114,7 @@ public final class ClusterPromise {
             return Optional.empty();
         }
         if (own == null) {
-            boolean cannot = wanted.position().isLinearizable() || !node.isGranary();
-            return Optional.of(node.address() + " runs " + node.version() + ", which "
-                    + (cannot ? "cannot keep the promise" : "does not report its promise"));
+            return Optional.of(node.address() + " runs " + node.version() + ", which cannot keep the promise");
         }
         List<String> lines = own.lacking(wanted);
         return lines.isEmpty() ? Optional.empty() : Optional.of(node.address() + " lacks " + String.join(" and ", lines));

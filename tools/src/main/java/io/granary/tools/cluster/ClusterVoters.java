@@ -80,7 +80,7 @@ public final class ClusterVoters {
 
     /** Whether all members that answer can count named voters. */
     public boolean canBeNamed() {
-        return survey.answering().stream().allMatch(node -> node.isGranary() && !node.version().matches("granary 0\\.[1-4]\\..*"));
+        return survey.answering().stream().allMatch(NodeReport::isGranary);
     }
 
     /** An odd number of nodes in as many places as possible; fewer than three only if no more nodes answer. */

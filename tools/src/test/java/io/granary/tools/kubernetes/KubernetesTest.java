@@ -141,10 +141,10 @@ class KubernetesTest {
         kubernetes.kubectl("delete", "--filename=" + file);
     }
 
-    /** With an override, new releases have another selector. The owner of this release has permissions only in its namespace. */
+    /** The owner of this release has permissions only in its namespace. */
     @Test
     void aReleaseOfTheLastChartUpgradesAndScales() throws IOException {
-        shop.installReleased("replicasEach=3,fullnameOverride=" + shop.statefulSet());
+        shop.installReleased("replicasEach=3,scaleGuard=false,fullnameOverride=" + shop.statefulSet());
         String oldVersion = shop.pods().getFirst().info("server").version();
         kubernetes.kubectl("create", "rolebinding", "tenant", "--clusterrole=cluster-admin", "--user=tenant");
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {

@@ -53,7 +53,7 @@ class KustomizeTest {
     @Test
     void anUpdateLeavesTheLastCopyAndEachMachineMayDie() throws IOException {
         kubernetes.start(false);
-        // as the manifests of the last release
+        // with the built-in rolling update
         kubernetes.edit("statefulset.yaml", "  updateStrategy:", "  # updateStrategy:");
         try (PodsUnderLoad pods = applyUnderLoad()) {
             assertSpread();
