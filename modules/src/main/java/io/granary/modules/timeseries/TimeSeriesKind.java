@@ -39,7 +39,6 @@ public final class TimeSeriesKind extends ByteKind {
     private static final String LOAD = "TS.LOADVALUE";
 
     private static final int KIND = Encoding.RAW.kind(ValueType.TIME_SERIES);
-    private static final List<Label> NO_LABELS = List.of(new Label("", ""));
     private static final CommandException CORRUPT = Errors.err("a time series is corrupt");
 
     static Command<SlotCall> loadRow() {
@@ -76,9 +75,8 @@ public final class TimeSeriesKind extends ByteKind {
         return record;
     }
 
-    /** A series without labels gets a term, too. So the index shows whether a node has any series, which prevents a downgrade. */
     static void index(SlotStore store, long record, List<Label> labels) {
-        store.notes().terms(record, (labels.isEmpty() ? NO_LABELS : labels).stream().mapToInt(LabelFilter::term).toArray());
+        store.notes().terms(record, labels.stream().mapToInt(LabelFilter::term).toArray());
     }
 
     @Override

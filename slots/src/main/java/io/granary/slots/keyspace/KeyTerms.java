@@ -45,11 +45,6 @@ public final class KeyTerms {
         complete = false;
     }
 
-    /** Whether it is certain that no key has a term. */
-    synchronized boolean isEmpty() {
-        return tree == null && complete;
-    }
-
     /** The number of keys with a term. */
     public synchronized long count(int term) {
         return tree == null ? 0 : tree.countBefore(term, Integer.MAX_VALUE, 0, 0) - tree.countBefore(term, 0, 0, 0);
