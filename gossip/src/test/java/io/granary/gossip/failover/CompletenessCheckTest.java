@@ -40,6 +40,7 @@ final class CompletenessCheckTest {
     private final Peer third = new Peer(subject, 'c');
     private final Peer sibling = new Peer(subject, 'd');
     private Set<NodeId> members = Set.of(primary.id, me(), sibling.id);
+    private long floor = 10;
     private long sequence;
 
     /** Three primaries. The subject and {@code sibling} are replicas of the first one. */
@@ -76,7 +77,7 @@ final class CompletenessCheckTest {
     private void replicated(NodeId... replicas) {
         subject.give(new Input.Replicated(new ReplicationStatus(100, EPOCH, 0, true, true)));
         Set<NodeId> set = Stream.concat(Stream.of(primary.id), Stream.of(replicas)).collect(Collectors.toSet());
-        InSyncRecord record = new InSyncRecord(shard(), EPOCH, 1, members, set, new LogPosition(EPOCH, 10));
+        InSyncRecord record = new InSyncRecord(shard(), EPOCH, 1, members, set, new LogPosition(EPOCH, floor));
         stamp(primary, 1);
         primary.heartbeat(primary.ourLink, MessageType.PONG, List.of(), List.of(record, copy(100, Intact.YES)));
         answers(50, 0, Intact.YES);
@@ -205,7 +206,9 @@ final class CompletenessCheckTest {
         assertTrue(leads());
     }
 
+    /** Below the floor, only the replies of all members prove anything. */
     private void standsWhileItsPrimaryNamesAnUnknownNode() {
+        floor = 200;
         replicated();
         primaryIsBehind(0);
         isElected();

@@ -1,6 +1,5 @@
 package io.granary.node.replication;
 
-import com.google.common.primitives.Longs;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 
@@ -22,7 +21,7 @@ public final class CommitNotice {
         if (request.count() != 3 || request.is(2, "*") || !request.is(1, "GETACK")) {
             return 0;
         }
-        Long offset = Longs.tryParse(request.toText(2));
-        return offset == null ? 0 : offset;
+        String offset = request.toText(2);
+        return offset.matches("[0-9]{1,18}") ? Long.parseLong(offset) : 0;
     }
 }

@@ -66,10 +66,9 @@ class MissingNodesTest {
 
     @Simulated
     void aReplicaConfirmsNothingThatTheFilesOfItsShutdownLack() throws IOException, InterruptedException {
-        start("--appendfsync", "everysec");
+        start("--appendonly", "no", "--save", "3600 1");
         KeyWriters writers = new KeyWriters(cluster);
         writers.steady();
-        assertThat(r1.accepts("CONFIG", "SET", "save", "3600 1")).isTrue();
         r1.disk().syncMs(50);
         int seen = Simulation.lines().size();
         Thread shutdown = Thread.startVirtualThread(r1::terminate);

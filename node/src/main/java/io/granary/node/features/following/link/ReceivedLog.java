@@ -6,6 +6,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableSet;
@@ -22,7 +23,9 @@ final class ReceivedLog implements AutoCloseable {
     private static final int READ_BYTES_MAX = 128 * 1024;
     private static final String PREFIX = "log-";
     private static final byte[] PING = RequestEncoder.encode("PING");
-    private static final byte[] GETACK = RequestEncoder.encode("REPLCONF", "GETACK", "*");
+    /** The argument of GETACK may be a committed offset. */
+    private static final int ARGUMENT_BYTES_MAX = 20;
+    private static final int LINE_END_BYTES = 2;
 
     private final Directory directory;
     private final Signal wakeup;
@@ -108,7 +111,7 @@ final class ReceivedLog implements AutoCloseable {
         while (length != former) {
             former = length;
             length = lengthWithout(PING, bytes, length);
-            length = lengthWithout(GETACK, bytes, length);
+            length = lengthWithout(getAck(bytes, length), bytes, length);
         }
         return length;
     }
@@ -116,6 +119,17 @@ final class ReceivedLog implements AutoCloseable {
     private static int lengthWithout(byte[] request, ByteBuffer bytes, int length) {
         int before = length - request.length;
         return before >= 0 && bytes.slice(bytes.position() + before, request.length).equals(ByteBuffer.wrap(request)) ? before : length;
+    }
+
+    /** The GETACK whose argument is the last line of some bytes. One line cannot hide another request. */
+    private static byte[] getAck(ByteBuffer bytes, int length) {
+        int end = Math.max(0, length - LINE_END_BYTES);
+        int from = end;
+        while (from > Math.max(0, end - ARGUMENT_BYTES_MAX) && bytes.get(bytes.position() + from - 1) != '\n') {
+            from--;
+        }
+        String argument = StandardCharsets.US_ASCII.decode(bytes.slice(bytes.position() + from, end - from)).toString();
+        return RequestEncoder.encode("REPLCONF", "GETACK", argument);
     }
 
     private void requireOpen() throws IOException {

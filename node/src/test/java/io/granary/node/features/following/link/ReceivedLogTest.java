@@ -37,10 +37,10 @@ class ReceivedLogTest {
 
     @Test
     void requestsThatChangeNoDataDoNotMoveTheEndOfTheChanges() throws IOException {
-        byte[] change = RequestEncoder.encode("SET", "GETACK", "*");
+        byte[] change = RequestEncoder.encode("SET", "GETACK", "7");
         try (ReceivedLog log = new ReceivedLog(new Directory(new FileDisk(), directory), 0, new Signal())) {
             log.append(ByteBuffer.wrap(change));
-            log.append(ByteBuffer.allocate(1000).put(RequestEncoder.encode("REPLCONF", "GETACK", "*"))
+            log.append(ByteBuffer.allocate(1000).put(RequestEncoder.encode("REPLCONF", "GETACK", "1234567"))
                     .put(RequestEncoder.encode("PING")).put(RequestEncoder.encode("REPLCONF", "GETACK", "*")).flip());
 
             assertThat(log.changesEnd()).isEqualTo(change.length);
