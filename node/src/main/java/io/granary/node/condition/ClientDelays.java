@@ -1,12 +1,10 @@
 package io.granary.node.condition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.node.client.ClientSession;
 import io.granary.slots.SlotSet;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** The pauses and the held slots of a node. Several of each may overlap, and this class merges them into {@link Restrictions}. */
 public final class ClientDelays {
@@ -14,13 +12,9 @@ public final class ClientDelays {
     private final Restrictions restrictions;
     @GuardedBy("this")
     private final Map<PausePurpose, Pause> pauses = new EnumMap<>(PausePurpose.class);
-    /**
-     * The held slots by the reason of their hold. Writes to them wait. The next field is the union of all, or null if no slot
-     * is held. The sets are replaced, never changed.
-     */
+    /** The held slots by the reason of their hold. Writes to them wait. */
     @GuardedBy("this")
     private final Map<String, SlotSet> holds = new HashMap<>();
-    private volatile @Nullable SlotSet held;
 
     /** Why clients are paused. Pauses for different purposes begin and end independently. */
     public enum PausePurpose {
@@ -110,27 +104,8 @@ public final class ClientDelays {
         }
     }
 
-    /** Computes the union of all holds, and wakes clients if a slot is no longer held. */
     @GuardedBy("this")
     private void sumUpHolds() {
-        SlotSet sum = holds.values().stream().reduce(SlotSet.EMPTY, SlotSet::plus);
-        SlotSet free = held == null ? SlotSet.EMPTY : held.minus(sum);
-        held = sum.isEmpty() ? null : sum;
-        restrictions.set(Restriction.HELD_SLOTS, held != null);
-        if (!free.isEmpty()) {
-            restrictions.wakeIf(reason -> reason == Restriction.HELD_SLOTS);
-        }
-    }
-
-    /** Whether writes to a slot wait. For a negative slot: whether commands that change all slots wait. */
-    boolean holds(int slot) {
-        SlotSet now = held;
-        return now != null && (slot < 0 || now.contains(slot));
-    }
-
-    /** Suspends the client if a pause or a hold delays its write to the slot. Returns false if the write may run. */
-    public synchronized boolean suspendsWrite(ClientSession session, int slot) {
-        return restrictions.suspend(session, Restriction.WRITE_PAUSE)
-                || (holds(slot) && restrictions.suspend(session, Restriction.HELD_SLOTS));
+        restrictions.hold(holds.values().stream().reduce(SlotSet.EMPTY, SlotSet::plus));
     }
 }

@@ -29,7 +29,6 @@ public final class NodeCondition {
     private volatile int dataEra;
     private volatile boolean scriptsCallAll;
     private volatile boolean writeQuorum;
-    private volatile boolean linearizable;
     private volatile long restrictedFlags = WRITES;
     private volatile @Nullable FollowedServer followed;
     private volatile boolean paired;
@@ -95,7 +94,8 @@ public final class NodeCondition {
 
     /** Whether the node is loading data that will replace its current data. */
     public boolean awaitsData() {
-        return loading() || restrictions.isActive(Restriction.ASYNC_LOADING);
+        Restrictions.State state = restrictions.state();
+        return state.isActive(Restriction.LOADING) || state.isActive(Restriction.ASYNC_LOADING);
     }
 
     /** Whether this replica has deleted its data to make room for the data of its primary, which has not arrived yet. */
@@ -167,24 +167,28 @@ public final class NodeCondition {
      *
      * @param server the standalone server that the client uses; -1 for the node or its cluster, {@link #NO_KEYS} for functions
      */
-    public @Nullable CommandException refusal(Restriction row, int server) {
-        FollowedServer source = followed;
-        return !restrictions.isActive(row) ? null : switch (row) {
+    public @Nullable CommandException refusal(Restrictions.State state, Restriction row, int server) {
+        return !state.isActive(row) ? null : switch (row) {
             case AOF_FAILED -> unwritten;
-            case NO_QUORUM, FEW_REPLICAS, ABSENT_REPLICAS -> lacksReplicas() && !diskFails() ? row.error() : null;
-            case FOLLOWING -> source != null && source.covers(server) ? source.refusal() : null;
-            case EMPTIED, ASYNC_LOADING -> loading() ? null : row.error();
+            case NO_QUORUM, FEW_REPLICAS -> lacksReplicas(state) && !diskFails(state) ? row.error() : null;
+            case FOLLOWING -> refusalOfFollower(server);
+            case EMPTIED, ASYNC_LOADING -> state.isActive(Restriction.LOADING) ? null : row.error();
             default -> row.error();
         };
     }
 
-    private boolean diskFails() {
-        return restrictions.isActive(Restriction.SAVE_FAILED) || restrictions.isActive(Restriction.AOF_FAILED);
+    private @Nullable CommandException refusalOfFollower(int server) {
+        FollowedServer source = followed;
+        return source != null && source.covers(server) ? source.refusal() : null;
+    }
+
+    private static boolean diskFails(Restrictions.State state) {
+        return state.isActive(Restriction.SAVE_FAILED) || state.isActive(Restriction.AOF_FAILED);
     }
 
     /** The longest recent wait for a stalled disk; 0 if there was none, and {@link Long#MAX_VALUE} while changes cannot be saved. */
     public long diskStallMs() {
-        return diskFails() ? Long.MAX_VALUE : diskStallMs;
+        return diskFails(restrictions.state()) ? Long.MAX_VALUE : diskStallMs;
     }
 
     public void diskStallMs(long ms) {
@@ -193,11 +197,12 @@ public final class NodeCondition {
 
     /** The first {@link #refusal} that affects only writes; null if there is none. Scripts ask this before they write. */
     public @Nullable CommandException refusalOfWrites(int server) {
-        if (restrictions.allowFastPath()) {
-            return refusalByRole(server);
+        Restrictions.State state = restrictions.state();
+        if (state.allowsFastPath()) {
+            return refusalByRole(state, server);
         }
         for (Restriction row : Restriction.TABLE) {
-            CommandException refusal = row.scope().isForWrites() ? refusal(row, server) : null;
+            CommandException refusal = row.scope().isForWrites() ? refusal(state, row, server) : null;
             if (refusal != null) {
                 return refusal;
             }
@@ -210,12 +215,16 @@ public final class NodeCondition {
      * stays valid while the caller holds the lock of a slot.
      */
     public @Nullable CommandException refusalByRole(int server) {
-        return readOnly() ? Errors.READ_ONLY : refusal(Restriction.FOLLOWING, server);
+        return refusalByRole(restrictions.state(), server);
+    }
+
+    public @Nullable CommandException refusalByRole(Restrictions.State state, int server) {
+        return state.isActive(Restriction.READ_ONLY) ? Errors.READ_ONLY : refusal(state, Restriction.FOLLOWING, server);
     }
 
     /** Why clients may not change what comes from the active site of a pair; null if they may. */
     public @Nullable CommandException refusalBySite() {
-        return refusal(Restriction.FOLLOWING, NO_KEYS);
+        return refusalOfFollower(NO_KEYS);
     }
 
     /** The host of the other site while this site of a pair is not active; else null. */
@@ -249,7 +258,9 @@ public final class NodeCondition {
      * would not wait for a pause or a hold.
      */
     public boolean servesBlocked() {
-        return replica || (!readOnly() && !paused() && !restrictions.isActive(Restriction.HELD_SLOTS));
+        Restrictions.State state = restrictions.state();
+        return replica || !(state.isActive(Restriction.READ_ONLY) || state.isActive(Restriction.WRITE_PAUSE)
+                || state.isActive(Restriction.HELD_SLOTS));
     }
 
     // ---- the role ----
@@ -278,7 +289,8 @@ public final class NodeCondition {
 
     /** Whether commands on data are refused because the link to the primary is down and the data is stale or missing. */
     public boolean stale() {
-        return restrictions.isActive(Restriction.STALE) || (emptied() && !loading());
+        Restrictions.State state = restrictions.state();
+        return state.isActive(Restriction.STALE) || (state.isActive(Restriction.EMPTIED) && !state.isActive(Restriction.LOADING));
     }
 
     /** Whether a script is busy. The node evicts and expires no keys until the script ends. */
@@ -297,9 +309,13 @@ public final class NodeCondition {
 
     /** Whether clients may not write because too few replicas are in sync: {@code min-replicas-to-write}. */
     public boolean lacksReplicas() {
+        return lacksReplicas(restrictions.state());
+    }
+
+    private boolean lacksReplicas(Restrictions.State state) {
         // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
-        return (restrictions.isActive(Restriction.FEW_REPLICAS) || restrictions.isActive(Restriction.ABSENT_REPLICAS)
-                || restrictions.isActive(Restriction.NO_QUORUM)) && !restrictions.isActive(Restriction.FAILOVER) && !replica;
+        return (state.isActive(Restriction.FEW_REPLICAS) || state.isActive(Restriction.NO_QUORUM))
+                && !state.isActive(Restriction.FAILOVER) && !replica;
     }
 
     // ---- what replies promise ----
@@ -308,7 +324,6 @@ public final class NodeCondition {
     public void promises(boolean quorum, boolean linearizableReads) {
         writeQuorum = quorum;
         restrictedFlags = linearizableReads ? WRITES | CommandFlag.READONLY.bit() : WRITES;
-        linearizable = linearizableReads;
     }
 
     public boolean writeQuorum() {
@@ -316,10 +331,10 @@ public final class NodeCondition {
     }
 
     public boolean linearizable() {
-        return linearizable;
+        return (restrictedFlags & CommandFlag.READONLY.bit()) != 0;
     }
 
-    /** The flags of the commands to which {@link Restrictions#applyUnderLock} applies. */
+    /** The flags of the commands to which {@link Restrictions.State#appliesUnderLock} refers. */
     public long restrictedFlags() {
         return restrictedFlags;
     }
@@ -366,6 +381,6 @@ public final class NodeCondition {
 
     /** Whether writes to a slot wait. For a negative slot: whether commands that change all slots wait. */
     public boolean holds(int slot) {
-        return delays.holds(slot);
+        return restrictions.state().holds(slot);
     }
 }

@@ -8,6 +8,7 @@ import io.granary.node.client.WriteLease;
 import io.granary.node.condition.ClientRules;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.Restriction;
+import io.granary.node.condition.Restriction.Action;
 import io.granary.node.condition.Restrictions;
 import io.granary.node.routing.KeyCensus;
 import io.granary.node.routing.Route;
@@ -134,7 +135,7 @@ final class Admission {
      * @param leased whether the lease held when the requests arrived
      */
     boolean isClear(ClientSession session, Unit unit, boolean leased) {
-        if (!restrictions.allowFastPath() || unit.isUnknown()) {
+        if (!restrictions.state().allowsFastPath() || unit.isUnknown()) {
             return false;
         }
         Command<NodeCall> command = unit.command();
@@ -157,7 +158,7 @@ final class Admission {
     /** As {@link #isClear}, for any client. It also checks the slot and the role, because a transaction is refused before it runs. */
     boolean isClearForAny(ClientSession session, Unit unit, boolean leased) {
         return session.unrestricted() && isClear(session, unit, leased) && !unit.has(CommandFlag.NO_MULTI)
-                && !(restrictions.applyUnderLock() && unit.has(CommandFlag.WRITE))
+                && !(restrictions.state().appliesUnderLock() && unit.has(CommandFlag.WRITE))
                 && (!services.keyspace().clustered() || isClearlyHere(session, unit, services.view()));
     }
 
@@ -172,17 +173,27 @@ final class Admission {
         return session.transaction().open() && !runsInsideMulti(command) ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
     }
 
-    /** Checks all rows of the table. No lock is held. */
+    /**
+     * Checks all rows of the table. No lock is held. Rows that give way to each other, such as EMPTIED and LOADING, are decided by the same
+     * state. A row with a check or a wait may see later events, such as a new view, so the next rows get a new state.
+     */
     Verdict decide(ClientSession session, Unit unit) {
+        Restrictions.State state = restrictions.state();
         for (Restriction row : Restriction.TABLE) {
-            boolean applies = restrictions.isActive(row) && row.scope().includes(session, unit.command(), unit.flags(), unit.commonFlags());
-            Verdict verdict = !applies ? null : switch (row.action(session.standalone())) {
-                case REFUSE, MOVE -> refuse(condition.refusal(row, serverOf(session, unit.command())), false);
+            if (!state.isActive(row) || !row.scope().includes(session, unit.command(), unit.flags(), unit.commonFlags())) {
+                continue;
+            }
+            Action action = row.action(session.standalone());
+            Verdict verdict = switch (action) {
+                case REFUSE, MOVE -> refuse(condition.refusal(state, row, serverOf(session, unit.command())), false);
                 case WAIT, YIELD -> await(row, session);
                 case CHECK -> check(row, session, unit);
             };
             if (verdict != null) {
                 return verdict;
+            }
+            if (action != Action.REFUSE && action != Action.MOVE) {
+                state = restrictions.state();
             }
         }
         return accept(session, unit.command());
@@ -194,9 +205,10 @@ final class Admission {
             case INVALID_REQUEST -> validate(session, unit);
             case BUSY_SCRIPT -> refuse(busy(session, unit), false);
             // Both nodes would redirect the client to each other, and some clients give up after five redirects.
-            case PROMOTION -> isOfMyPrimary(session, unit) && redirect(session, unit) != null ? await(row, session) : null;
-            case FAILOVER -> !services.keyspace().clustered() && redirect(session, unit) != null ? await(row, session) : null;
-            case ROUTING -> refuse(redirect(session, unit), true);
+            case PROMOTION -> isOfMyPrimary(session, unit) && elsewhere(session, unit, services.view()) != null
+                    ? await(row, session) : null;
+            case FAILOVER -> !services.keyspace().clustered() && atPrimary(session, unit) != null ? await(row, session) : null;
+            case ROUTING -> services.keyspace().clustered() ? checkRoute(session, unit) : refuse(atPrimary(session, unit), true);
             case MEMORY -> checkMemory(session, unit);
             case SUBSCRIBED -> refuse(notForSubscriber(session, unit.command()), false);
             case NO_LEASE -> checkLease(session, unit);
@@ -247,8 +259,9 @@ final class Admission {
 
     private @Nullable Verdict checkMemory(ClientSession session, Unit unit) {
         // Nothing may be evicted during a pause, and no key of a slot that is arriving. Such a write is checked after its wait.
-        boolean evicts = (unit.flags() & WrittenGroups.MAY_ADD) != 0 && !condition.paused()
-                && !(unit.slot() >= 0 && condition.holds(unit.slot()));
+        Restrictions.State state = restrictions.state();
+        boolean evicts = (unit.flags() & WrittenGroups.MAY_ADD) != 0 && !state.isActive(Restriction.WRITE_PAUSE)
+                && !(unit.slot() >= 0 && state.holds(unit.slot()));
         outOfMemory = evicts ? memory.refusal(session, unit) : null;
         if (evicts && memory.isStalled()) {
             return delay(session, EVICTION_PAUSE_NANOS);
@@ -357,18 +370,21 @@ final class Admission {
     }
 
     /** In a cluster: refuses requests whose keys belong to another node, to no node, or to several slots. */
-    private @Nullable CommandException redirect(ClientSession session, Unit unit) {
-        if (!services.keyspace().clustered()) {
-            return session.redirects() ? atPrimary(session, unit) : null;
+    private @Nullable Verdict checkRoute(ClientSession session, Unit unit) {
+        Route route = elsewhere(session, unit, services.view());
+        if (route == null) {
+            return null;
         }
-        ClusterView view = services.view();
-        return Router.runsHere(view, unit.slot()) ? null : clusterRedirect(session, unit, view);
+        // The keys of this write may have just moved. MIGRATE holds their slot until the replicas know that.
+        boolean moved = unit.has(CommandFlag.WRITE) && (route instanceof Route.Ask || route instanceof Route.TryAgain);
+        return moved && restrictions.suspendIfHeld(session, unit.slot()) ? Verdict.Wait.FOR_RESUME
+                : new Verdict.Refuse(redirect(session, unit, route), true);
     }
 
     /** Names the primary if this replica should not run a request on data. Only for clients that follow the redirect. */
     private @Nullable CommandException atPrimary(ClientSession session, Unit unit) {
         boolean reads = unit.has(CommandFlag.READONLY) && !session.readOnly();
-        return condition.replica() && (reads || unit.has(CommandFlag.WRITE))
+        return session.redirects() && condition.replica() && (reads || unit.has(CommandFlag.WRITE))
                 ? new CommandException("REDIRECT " + services.primary()) : null;
     }
 
@@ -382,16 +398,19 @@ final class Admission {
         return owner != null && owner.id().equals(view.myself().primary());
     }
 
-    /** Returns the redirect, or null if this node serves the slot after all. */
-    @Nullable CommandException clusterRedirect(ClientSession session, Unit unit, ClusterView view) {
+    /** Where a unit of a cluster belongs; null if this node serves it. Holds have no influence, so the caller decides whether to wait. */
+    @Nullable Route elsewhere(ClientSession session, Unit unit, ClusterView view) {
+        if (Router.runsHere(view, unit.slot())) {
+            return null;
+        }
         if (session.atStandaloneReplica()) {
             // as a replica of Redis, it also answers while no primary does
-            return view.isOfMyShard(unit.slot()) ? null : WriteLease.REFUSAL;
+            return view.isOfMyShard(unit.slot()) ? null : Route.Down.CLUSTER;
         }
         if (session.standalone()) {
             // A tool that moves the slot key by key does not see the keys of this server. A write would be lost with the slot.
             boolean here = view.ok() && view.isMine(unit.slot()) && view.migratingTo(unit.slot()) == null;
-            return here ? null : WriteLease.REFUSAL;
+            return here ? null : Route.Down.CLUSTER;
         }
         Command<NodeCall> command = unit.command();
         if (isExec(command) && !session.transaction().open()) {
@@ -414,15 +433,16 @@ final class Admission {
                 new HeldKeys(services, session, unit.slot(), census).count(unit);
             }
         });
-        // Keys of this write have just moved to another node. The write waits until the hold on the slot ends.
-        boolean held = write && (route instanceof Route.Ask || route instanceof Route.TryAgain)
-                && condition.holds(unit.slot());
-        if (route instanceof Route.Ask && !held) {
+        return route instanceof Route.Here ? null : route;
+    }
+
+    /** The error for a route that {@link #elsewhere} has returned. The caller must send it. */
+    CommandException redirect(ClientSession session, Unit unit, Route route) {
+        if (route instanceof Route.Ask) {
             // the redirect says that the keys are missing here
-            services.reads().shows(session, write, session.answers().term(), services.reads().endOf(unit.slot()));
+            services.reads().shows(session, unit.has(CommandFlag.WRITE), session.answers().term(), services.reads().endOf(unit.slot()));
         }
-        return held || route instanceof Route.Here ? null
-                : new CommandException(route.error(services.endpoints().of(session.profile().host(), session.profile().secured())));
+        return new CommandException(route.error(services.endpoints().of(session.profile().host(), session.profile().secured())));
     }
 
     /** Which node runs a command of a script. The lock of its slot is held. */

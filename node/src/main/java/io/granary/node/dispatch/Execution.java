@@ -7,8 +7,10 @@ import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
+import io.granary.node.condition.Restriction;
 import io.granary.node.condition.Restrictions;
 import io.granary.node.metrics.LoopStatistics;
+import io.granary.node.routing.Route;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <li>{@link #runLocked} takes the lock of the slot. A command without keys ({@link #runUnlocked}) takes the locks that it
  *     needs in its body, as EXEC does; those are held by then if it runs inside EXEC. While a long command holds the lock, the
  *     client waits and not its event loop.
- * <li>{@link #hereUnderLock}: the slot may have been handed over while the lock was waited for.
+ * <li>{@link #decideUnderLock}: the slot may have been held or handed over while the lock was waited for.
  * <li>{@link LockedExecution}: everything that belongs to a change happens here, while no other thread sees its slot, and what
  *     has changed is appended to the log, at the latest before the lock is released.
  * <li>The lock is released, or kept for a moment ({@link KeptLocks}).
@@ -180,7 +182,7 @@ final class Execution {
             }
             outcome = attempt(caller, unit);
             while (outcome == Outcome.PAUSED) {
-                if (condition.delays().suspendsWrite(client(caller), heldSlot(unit))) {
+                if (restrictions.suspendWrite(client(caller), heldSlot(unit))) {
                     return false;
                 }
                 outcome = attempt(caller, unit);
@@ -322,14 +324,7 @@ final class Execution {
             return Outcome.BUSY;
         }
         try {
-            if (restrictions.applyUnderLock() && recheck(caller, unit, slot) == Outcome.PAUSED && condition.holds(slot)) {
-                // The redirect target is unknown until the slot's lock is released.
-                return Outcome.PAUSED;
-            }
-            if (clustered && !hereUnderLock(caller, unit)) {
-                return Outcome.REDIRECTED;
-            }
-            Outcome allowed = restrictions.applyUnderLock() ? recheck(caller, unit, slot) : Outcome.RAN;
+            Outcome allowed = decideUnderLock(caller, unit, slot);
             if (sourced != null && allowed == Outcome.RAN) {
                 allowed = prepare(sourced, client(caller), unit);
             }
@@ -349,6 +344,26 @@ final class Execution {
         }
     }
 
+    /**
+     * Decides whether a unit waits, is redirected, is refused or runs, from one reading of the restrictions. A hold that begins later moves
+     * no key before the lock of the slot is released.
+     */
+    private Outcome decideUnderLock(Caller caller, Unit unit, int slot) {
+        Restrictions.State state;
+        ClusterView view;
+        // A hold may begin just before a view is published, and end just after it. So the view needs the state of its own moment.
+        do {
+            state = restrictions.state();
+            view = clustered ? services.view() : null;
+        } while (state != restrictions.state());
+        Outcome allowed = recheck(state, caller, unit, slot);
+        if (allowed == Outcome.PAUSED && state.holds(slot)) {
+            // The redirect target is unknown until the hold ends.
+            return allowed;
+        }
+        return view == null || isHere(caller, unit, view) ? allowed : Outcome.REDIRECTED;
+    }
+
     /** Lets the client wait while a key is loaded that the command needs. */
     private Outcome prepare(SourcedKeys keys, ClientSession client, Unit unit) {
         try {
@@ -363,7 +378,7 @@ final class Execution {
     }
 
     private Outcome runUnlocked(Caller caller, Unit unit) {
-        if (unit.slot() < Router.NO_KEYS && !hereUnderLock(caller, unit)) {
+        if (unit.slot() < Router.NO_KEYS && !isHere(caller, unit, services.view())) {
             return Outcome.REDIRECTED;
         }
         outer = unit;
@@ -372,7 +387,7 @@ final class Execution {
         }
         gate.enter();
         try {
-            Outcome allowed = restrictions.applyUnderLock() ? recheck(caller, unit, heldSlot(unit)) : Outcome.RAN;
+            Outcome allowed = recheck(restrictions.state(), caller, unit, heldSlot(unit));
             if (allowed != Outcome.RAN) {
                 return allowed;
             }
@@ -387,7 +402,7 @@ final class Execution {
     }
 
     private Outcome readUnlocked(Caller caller, Unit unit) {
-        if (restrictions.applyUnderLock() && recheck(caller, unit, heldSlot(unit)) == Outcome.PAUSED) {
+        if (recheck(restrictions.state(), caller, unit, heldSlot(unit)) == Outcome.PAUSED) {
             return Outcome.PAUSED;
         }
         if (!condition.linearizable() || !ConfirmedReads.readsWithoutLocks(unit.command())) {
@@ -422,26 +437,26 @@ final class Execution {
      * paused. Then {@link BlockedOnKeys#announceChanges} serves them after the pause.
      */
     private boolean mayServe(Unit unit) {
-        return (unit.flags() & Admission.WRITES) != 0 || !restrictions.applyUnderLock();
+        return (unit.flags() & Admission.WRITES) != 0 || !restrictions.state().appliesUnderLock();
     }
 
     /**
-     * Checks the role, pauses and holds again. They cannot change any more, because the caller holds a lock or has entered its
-     * gate.
+     * Checks the role, pauses and holds again. The caller has read the state under a lock or inside its gate, so a later pause or hold
+     * waits for this unit.
      */
-    private Outcome recheck(Caller caller, Unit unit, int slot) {
-        if ((unit.flags() & condition.restrictedFlags()) == 0 || caller.trusted()) {
+    private Outcome recheck(Restrictions.State state, Caller caller, Unit unit, int slot) {
+        if (!state.appliesUnderLock() || (unit.flags() & condition.restrictedFlags()) == 0 || caller.trusted()) {
             return Outcome.RAN;
         }
+        boolean held = slot != NO_HOLD && state.holds(slot);
         if ((unit.flags() & Admission.WRITES) == 0) {
             // a linearizable read: another node may already accept writes
-            boolean held = slot != NO_HOLD && condition.holds(slot) && !condition.replica();
-            return held || condition.handsOver() ? Outcome.PAUSED : Outcome.RAN;
+            return (held || state.isActive(Restriction.FAILOVER)) && !condition.replica() ? Outcome.PAUSED : Outcome.RAN;
         }
-        if (isReadOnlyNow(caller, unit)) {
+        if (isReadOnly(state, caller, unit)) {
             return Outcome.REFUSED;
         }
-        return condition.paused() || slot != NO_HOLD && condition.holds(slot) ? Outcome.PAUSED : Outcome.RAN;
+        return held || state.isActive(Restriction.WRITE_PAUSE) ? Outcome.PAUSED : Outcome.RAN;
     }
 
     /**
@@ -457,7 +472,7 @@ final class Execution {
     private Outcome runExclusively(Caller caller, Unit unit) {
         keyspace.lockAll();
         try {
-            if (isReadOnlyNow(caller, unit)) {
+            if (isReadOnly(restrictions.state(), caller, unit)) {
                 return Outcome.REFUSED;
             }
             if (sources != null && !caller.trusted()) {
@@ -475,9 +490,9 @@ final class Execution {
     }
 
     /** Whether this node has become a replica, or has begun to follow another server, while the command waited for its locks. */
-    private boolean isReadOnlyNow(Caller caller, Unit unit) {
-        return restrictions.applyUnderLock() && unit.has(CommandFlag.WRITE) && !caller.trusted()
-                && condition.refusalByRole(Admission.serverOf(caller, unit.command())) != null;
+    private boolean isReadOnly(Restrictions.State state, Caller caller, Unit unit) {
+        return state.appliesUnderLock() && unit.has(CommandFlag.WRITE) && !caller.trusted()
+                && condition.refusalByRole(state, Admission.serverOf(caller, unit.command())) != null;
     }
 
     private CommandException refusalByRole(Caller caller) {
@@ -547,11 +562,11 @@ final class Execution {
 
     /** See {@link NestedExecution#redirectIfMoved}. */
     boolean redirectIfMoved(Caller caller) {
-        boolean moved = isReadOnlyNow(caller, outer);
+        boolean moved = isReadOnly(restrictions.state(), caller, outer);
         if (moved) {
             refusals.redirect(caller, Errors.discarded(refusalByRole(caller)).text());
         } else {
-            moved = clustered && !hereUnderLock(caller, outer);
+            moved = clustered && !isHere(caller, outer, services.view());
         }
         if (moved && caller.standalone()) {
             client(caller).relocation().withdraw(RequestEncoder.encode(words(outer.request())));
@@ -567,16 +582,16 @@ final class Execution {
 
     // ---- before and after ----
 
-    /** Whether the current view still assigns the slot to this node. If not, this method writes the redirect. */
-    private boolean hereUnderLock(Caller caller, Unit unit) {
-        ClusterView view = services.view();
+    /** Whether this node serves the keys of a unit. If not, this method writes the redirect. */
+    private boolean isHere(Caller caller, Unit unit, ClusterView view) {
         if (caller.trusted() || Admission.isClearlyHere(client(caller), unit, view)) {
             return true;
         }
-        CommandException redirect = admission.clusterRedirect(client(caller), unit, view);
-        if (redirect == null) {
+        Route route = admission.elsewhere(client(caller), unit, view);
+        if (route == null) {
             return true;
         }
+        CommandException redirect = admission.redirect(client(caller), unit, route);
         unit.skip();
         refusals.redirect(caller, redirect.text());
         return false;

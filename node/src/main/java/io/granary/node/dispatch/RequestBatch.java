@@ -107,7 +107,7 @@ final class RequestBatch {
     RequestDecoder.Result fill(ClientSession session, MemorySegment in, int at, int to) {
         return fill(
                 session, session.decoder(), session.unfinished(), in, at, to,
-                session.unrestricted() && condition.restrictions().allowFastPath() ? SIZE : 1);
+                session.unrestricted() && condition.restrictions().state().allowsFastPath() ? SIZE : 1);
     }
 
     /**

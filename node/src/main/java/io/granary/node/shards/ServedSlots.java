@@ -2,7 +2,6 @@ package io.granary.node.shards;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.condition.NodeCondition;
-import io.granary.node.condition.Restriction;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -106,7 +105,8 @@ public final class ServedSlots {
         if (condition.handsOver() || condition.replica()) {
             return SlotSet.EMPTY;
         }
-        return condition.restrictions().isActive(Restriction.HELD_SLOTS) ? slots.filter(slot -> !condition.holds(slot)) : slots;
+        SlotSet held = condition.restrictions().state().held();
+        return held.isEmpty() ? slots : slots.minus(held);
     }
 
     /** The slots that this node or its primary owns, or imports. A replica that has not been in sync may lack whole slots. */

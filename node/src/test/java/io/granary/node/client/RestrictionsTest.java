@@ -48,7 +48,7 @@ class RestrictionsTest {
         assertThat(client.send("GET b\r\n")).startsWith(toRead);
 
         restrictions.set(state, false);
-        assertThat(restrictions.allowFastPath()).isTrue();
+        assertThat(restrictions.state().allowsFastPath()).isTrue();
         assertThat(client.send("SET a 1\r\nGET b\r\n")).isEqualTo("+OK\r\n" + NIL);
     }
 
