@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** One exchange with a seed over its port for clients, until a deadline in the clock's nanoseconds. */
 record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
@@ -56,7 +57,7 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
 
     /** The seed's settings as {@link FormationSettings#text}; empty if it has not told them. */
     private static String plan(Map<String, String> values) {
-        return FormationSettings.DIRECTIVES.stream().filter(values::containsKey).map(values::get).collect(Collectors.joining(" "));
+        return FormationSettings.DIRECTIVES.stream().flatMap(name -> Stream.ofNullable(values.get(name))).collect(Collectors.joining(" "));
     }
 
     /** The values in the reply of CONFIG GET. */

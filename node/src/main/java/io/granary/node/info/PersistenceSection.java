@@ -13,8 +13,6 @@ import io.granary.node.system.Clock;
  * {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork.
  *
  * @param lastBackup when the last backup was taken, in Unix seconds; 0 for never
- * @param roles the number of ACL roles in memory or in files. Like codecs, they prevent a downgrade
- * @param timeSeries whether a key may be a time series, which also prevents a downgrade
  */
 public record PersistenceSection(
         Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock)
