@@ -40,10 +40,15 @@ record Edit(String subject, Predicate<MethodModel> concerns, Function<MethodMode
         String name = callee.substring(dot + 1);
         Predicate<CodeElement> isCall = element ->
                 element instanceof InvokeInstruction call && call.name().equalsString(name) && call.owner().name().equalsString(owner);
-        return new Edit("a call of " + callee, method -> method.code().stream().flatMap(code -> code.elementStream()).anyMatch(isCall),
+        return ofInstructions("a call of " + callee, isCall, (code, call) -> instead.accept(code, (InvokeInstruction) call));
+    }
+
+    /** Replaces each instruction of a kind by other code. */
+    static Edit ofInstructions(String subject, Predicate<CodeElement> kind, BiConsumer<CodeBuilder, CodeElement> instead) {
+        return new Edit(subject, method -> method.code().stream().flatMap(code -> code.elementStream()).anyMatch(kind),
                 _ -> (code, element) -> {
-                    if (isCall.test(element)) {
-                        instead.accept(code, (InvokeInstruction) element);
+                    if (kind.test(element)) {
+                        instead.accept(code, element);
                     } else {
                         code.with(element);
                     }

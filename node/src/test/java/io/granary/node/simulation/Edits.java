@@ -14,6 +14,7 @@ import java.lang.classfile.MethodModel;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -97,6 +98,7 @@ final class Edits {
 
     private static final List<Edit> CALLS = calls(false);
     private static final List<Edit> CALLS_OF_GRANARY = calls(true);
+    private static final Edit PREEMPTION_POINTS = new SharedAccesses().edit();
 
     private Edits() {}
 
@@ -142,13 +144,15 @@ final class Edits {
         if (name.startsWith("io/granary/node/simulation/") && !name.contains("Test")) {
             return original;
         }
-        List<Edit> thresholds = Threshold.editsOf(name);
+        List<Edit> optional = new ArrayList<>(Threshold.editsOf(name));
         String text = new String(original, StandardCharsets.ISO_8859_1);
-        if (required.isEmpty() && thresholds.isEmpty() && CALLED.stream().noneMatch(text::contains)) {
-            return original;
+        if (CALLED.stream().anyMatch(text::contains)) {
+            optional.addAll(name.startsWith("io/granary/") ? CALLS_OF_GRANARY : CALLS);
         }
-        List<Edit> calls = name.startsWith("io/granary/") ? CALLS_OF_GRANARY : CALLS;
-        return Edit.apply(original, required, Stream.concat(thresholds.stream(), calls.stream()).toList());
+        if (SharedAccesses.areIn(name)) {
+            optional.add(PREEMPTION_POINTS);
+        }
+        return required.isEmpty() && optional.isEmpty() ? original : Edit.apply(original, required, optional);
     }
 
     static IllegalStateException missing(String what) {

@@ -3,6 +3,7 @@ package io.granary.node.simulation;
 import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * All that decides how a play goes.
@@ -32,8 +33,8 @@ record Play(String testClass, String method, long seed, List<Integer> steps, Str
 
     /** Where the files of a failure are, and the command that repeats it. Each option begins with a space. */
     String directions(String options) {
-        String voters = System.getProperty("granary.voters");
-        String all = voters == null ? options : options + " -Dgranary.voters=" + voters;
+        String all = Stream.of("granary.voters", "granary.preempt").filter(name -> System.getProperty(name) != null)
+                .map(name -> " -D" + name + "=" + System.getProperty(name)).reduce(options, String::concat);
         return """
                 log of all nodes, and files: %s
                 to play it again: TEST_OPTS='-Dgranary.seed=%d -Dgranary.seeds=1%s' tools/test '%s'"""

@@ -1,6 +1,7 @@
 package io.granary.node.simulation;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Executor;
@@ -15,6 +16,10 @@ import java.util.random.RandomGenerator;
  *
  * <p>Threads also change where they stall. A thread may stall when it reads a clock, writes a file or writes to a socket, as if the
  * operating system had taken its core. Most stalls take microseconds, and a few as long as on a busy machine.
+ *
+ * <p>With preemption, the thread of a node may also stall at each point that {@link SharedAccesses} finds. At its n-th visit in a play, a
+ * point stalls the thread with the probability 1/sqrt(n). So rare events, such as a promotion, are interrupted at almost every step, while
+ * the hot path stays fast.
  */
 final class Scheduler {
 
@@ -34,6 +39,10 @@ final class Scheduler {
     private final int stepsPerStall;
     /** See {@link Simulation#useFastMachines}. */
     boolean fastMachines;
+    /** See {@link Simulation#preemptThreads}. */
+    boolean preempts = Boolean.getBoolean("granary.preempt");
+    /** How often the threads have passed each preemption point. */
+    private int[] visits = {};
     private final List<SimulatedThread> alive = new ArrayList<>();
     private final List<SimulatedThread> ready = new ArrayList<>();
     /** Threads that would be ready if their hosts were not paused. */
@@ -232,12 +241,30 @@ final class Scheduler {
         nowNanos += STEP_NANOS;
         if (random.nextInt(stepsPerStall) == 0) {
             boolean isLong = random.nextInt(STALLS_PER_LONG_STALL) == 0 && !fastMachines;
-            stall(isLong ? random.nextLong(LONG_STALL_NANOS_MAX) : TURN_NANOS << random.nextInt(10));
+            stall(isLong ? random.nextLong(LONG_STALL_NANOS_MAX) : shortStallNanos());
         } else if (running.host.isSlow(running.number)) {
             stall(random.nextLong(SLOW_STEP_NANOS_MAX));
         } else if (++steps > STEPS_PER_TURN_MAX) {
             stall(0);
         }
+    }
+
+    /** Sometimes lets other threads run. The threads of tests are exempt, so that an oracle still sees all nodes at one instant. */
+    void mayPreempt(int point) {
+        if (!preempts || running.host.isOfClients()) {
+            return;
+        }
+        if (point >= visits.length) {
+            visits = Arrays.copyOf(visits, 2 * point + 1);
+        }
+        double chance = random.nextDouble();
+        if (chance * chance * ++visits[point] < 1) {
+            stall(shortStallNanos());
+        }
+    }
+
+    private long shortStallNanos() {
+        return TURN_NANOS << random.nextInt(10);
     }
 
     /** Lets other threads run for some time. Unlike a sleep, this changes neither the permit of the thread nor its interrupt. */

@@ -163,6 +163,11 @@ public final class Simulation {
         current.scheduler.fastMachines = true;
     }
 
+    /** From now on, the threads of nodes may also stall at each access to a volatile field or an atomic variable. */
+    public static void preemptThreads() {
+        current().scheduler.preempts = true;
+    }
+
     /** Adds a line to the log of the play. Does nothing outside a play. */
     public static void note(String text) {
         if (isRunning() && !current.scheduler.host().isEnding()) {

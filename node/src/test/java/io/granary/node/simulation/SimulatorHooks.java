@@ -76,4 +76,11 @@ public final class SimulatorHooks {
     public static void mayStall() {
         Simulation.mayStall();
     }
+
+    /** See {@link SharedAccesses}. */
+    public static void mayPreempt(int point) {
+        if (Simulation.isRunning()) {
+            Simulation.current().scheduler().mayPreempt(point);
+        }
+    }
 }
