@@ -4,6 +4,7 @@ import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The write lease: until when this node may acknowledge writes, and the clients that wait for a renewal.
@@ -30,19 +31,8 @@ public final class WriteLease {
 
     private final Clock clock;
     private final List<ClientSession> waiting = new ArrayList<>();
-    private volatile boolean limited;
-    private volatile long untilNanos;
-    private volatile boolean leads;
-    /** Whether the wait for the lease has timed out. A renewal resets this. */
-    private volatile boolean abandoned;
-    /** Counts how often this node has lost its role as primary, or its data. Replies from an earlier term are never sent. */
-    private volatile int term;
-    /** The term that has ended with a planned failover whose outcome is open. */
-    private volatile int handedOverTerm = NO_TERM;
-    /** The term whose writes the new primary has. */
-    private volatile int keptTerm = NO_TERM;
-    /** The last term whose data other data have replaced. */
-    private volatile int replacedTerm = NEVER;
+    /** Written under the monitor: the bus thread, the link to the primary and its loader all change it. */
+    private volatile State state = new State(false, 0, false, false, new Terms(0, NO_TERM, NO_TERM, NEVER));
     private long waitingSinceNanos;
     /** Whether a confirmed reply was sent since the last look. Event loops set this without a lock: a late look does no harm. */
     private boolean used;
@@ -58,11 +48,44 @@ public final class WriteLease {
     /** What becomes of replies that wait. */
     public enum Verdict { SEND, WAIT, REFUSE }
 
+    /** @param abandoned whether the wait for the lease has timed out; a renewal resets this */
+    private record State(boolean limited, long untilNanos, boolean leads, boolean abandoned, Terms terms) {
+
+        boolean holds(long nanos) {
+            return !limited || untilNanos - nanos > 0;
+        }
+
+        State with(Terms next) {
+            return new State(limited, untilNanos, leads, abandoned, next);
+        }
+    }
+
+    /**
+     * @param current counts how often this node has lost its role as primary, or its data; replies from an earlier term are never sent
+     * @param handedOver the term that has ended with a planned failover whose outcome is open
+     * @param kept the term whose writes the new primary has
+     * @param replaced the last term whose data other data have replaced
+     */
+    private record Terms(int current, int handedOver, int kept, int replaced) {
+
+        Terms ended(boolean inHandOver) {
+            return new Terms(current + 1, !inHandOver ? NO_TERM : handedOver == NO_TERM ? current : handedOver, kept, replaced);
+        }
+
+        Terms settled(boolean keepsWrites) {
+            return new Terms(current, NO_TERM, keepsWrites ? handedOver : kept, replaced);
+        }
+
+        Terms withOtherData() {
+            return new Terms(current + 1, handedOver, kept, current);
+        }
+    }
+
     // ---- what event loops ask ----
 
     /** Whether writes may be acknowledged at the given time, which must be recent. */
     public boolean holds(long nanos) {
-        return !limited || untilNanos - nanos > 0;
+        return state.holds(nanos);
     }
 
     /**
@@ -102,55 +125,57 @@ public final class WriteLease {
      * lease has no limit.
      */
     public long remainingNanos() {
-        return limited ? untilNanos - clock.nanos() : Long.MAX_VALUE;
+        State now = state;
+        return now.limited ? now.untilNanos - clock.nanos() : Long.MAX_VALUE;
     }
 
     /** Whether the wait for the lease has timed out. */
     public boolean abandoned() {
-        return abandoned;
+        return state.abandoned;
     }
 
     /** Whether clients need the lease, and it does not hold. */
     public boolean isMissed() {
-        return !holds(clock.nanos()) && (abandoned || !resting);
+        long nanos = clock.nanos();
+        State now = state;
+        return !now.holds(nanos) && (now.abandoned || !resting);
     }
 
     /** Whether the cluster renews the lease of this term, or tries to. It does not for a replica, or for a primary that is behind. */
     public boolean leads() {
-        return leads;
+        return state.leads;
     }
 
     public int term() {
-        return term;
+        return state.terms.current;
     }
 
     /** Whether the term has ended with a planned failover, and the new primary has all its writes. */
     boolean isKept(int ended) {
-        return ended == keptTerm;
+        return ended == state.terms.kept;
     }
 
     /** Whether other data have replaced those of the term. The replication log begins anew then, so an offset of the term means nothing. */
     boolean isReplaced(int ended) {
-        return ended <= replacedTerm;
+        return ended <= state.terms.replaced;
     }
 
     /** The error that replaces the reply to a write. */
     String refusal() {
-        return limited ? Unconfirmed.WITHOUT_LEASE : Unconfirmed.REPLACED;
+        return state.limited ? Unconfirmed.WITHOUT_LEASE : Unconfirmed.REPLACED;
     }
 
     /** Decides on replies that were withheld in a term. Replies that outlast timeouts are refused only after the end of their term. */
     Verdict verdict(int withheldIn, boolean outlastTimeouts) {
-        if (isKept(withheldIn)) {
+        State now = state;
+        Terms terms = now.terms;
+        if (withheldIn == terms.kept) {
             return Verdict.SEND;
         }
-        if ((abandoned && !outlastTimeouts) || (withheldIn != term && withheldIn != handedOverTerm)) {
+        if ((now.abandoned && !outlastTimeouts) || (withheldIn != terms.current && withheldIn != terms.handedOver)) {
             return Verdict.REFUSE;
         }
-        if (withheldIn == handedOverTerm) {
-            return Verdict.WAIT;
-        }
-        return holds(clock.nanos()) ? Verdict.SEND : Verdict.WAIT;
+        return withheldIn != terms.handedOver && now.holds(clock.nanos()) ? Verdict.SEND : Verdict.WAIT;
     }
 
     /** Lets the client wait for {@link Suspension#leaseChanged}; false if the lease holds again. */
@@ -173,7 +198,7 @@ public final class WriteLease {
 
     private synchronized boolean suspend(ClientSession session, boolean read) {
         long now = clock.nanos();
-        if (holds(now) || (read && !leads)) {
+        if (holds(now) || (read && !leads())) {
             return false;
         }
         if (waiting.isEmpty()) {
@@ -209,76 +234,63 @@ public final class WriteLease {
 
     /** Sets the end of the lease, which may already have passed. */
     public void until(long nanos) {
-        untilNanos = nanos;
-        limited = true;
-        leads = true;
-        if (nanos - clock.nanos() > 0) {
-            abandoned = false;
-            handedOverTerm = NO_TERM;
-            wakeAll();
+        boolean valid = nanos - clock.nanos() > 0;
+        synchronized (this) {
+            State before = state;
+            state = new State(true, nanos, true, before.abandoned && !valid, valid ? before.terms.settled(false) : before.terms);
+            if (valid) {
+                wakeAll();
+            }
         }
     }
 
     /** Removes the limit: this node is the only one that could confirm its lease. */
-    public void unlimited() {
-        limited = false;
-        leads = true;
-        abandoned = false;
+    public synchronized void unlimited() {
+        state = new State(false, 0, true, false, state.terms);
         wakeAll();
     }
 
     /** As {@link #lost}, in a planned failover. The writes that are still withheld are acknowledged if the new primary has them. */
     public void handedOver() {
-        if (handedOverTerm == NO_TERM) {
-            handedOverTerm = term;
-        }
-        end();
+        end(true);
     }
 
     /** This node has found out whether its new primary has all its writes. */
     public void settled(boolean kept) {
-        int ended = handedOverTerm;
-        if (ended != NO_TERM) {
-            if (kept) {
-                keptTerm = ended;
-            }
-            handedOverTerm = NO_TERM;
-            wakeAll();
-            onLoss.run();
-        }
+        decideOnReplies(now -> now.terms.handedOver == NO_TERM ? now : now.with(now.terms.settled(kept)));
     }
 
     /** Ends the lease because this node is no longer a primary. It never acknowledges the writes that are still withheld. */
     public void lost() {
-        handedOverTerm = NO_TERM;
-        end();
+        end(false);
     }
 
-    private void end() {
-        // the term first: a thread that no longer finds the role finds the new term
-        term = term + 1;
-        leads = false;
-        untilNanos = clock.nanos();
-        limited = true;
-        wakeAll();
-        onLoss.run();
+    private void end(boolean inHandOver) {
+        long nanos = clock.nanos();
+        decideOnReplies(now -> new State(true, nanos, false, now.abandoned, now.terms.ended(inHandOver)));
     }
 
     /** The data of another node have replaced those of this one, with all writes whose replies are still withheld. */
     void dataReplaced() {
-        replacedTerm = term;
-        term = term + 1;
-        wakeAll();
-        onLoss.run();
+        decideOnReplies(now -> now.with(now.terms.withOtherData()));
     }
 
     /** Refuses all waiting clients if the first of them has waited longer than the given time. Called regularly. */
     public void tick(long timeoutNanos) {
-        if (hasWaited(timeoutNanos)) {
-            abandoned = true;
+        decideOnReplies(now -> hasWaited(timeoutNanos) ? new State(now.limited, now.untilNanos, now.leads, true, now.terms) : now);
+    }
+
+    /** Makes a change that may decide on withheld replies, and wakes their clients. A change that returns its argument does nothing. */
+    private void decideOnReplies(UnaryOperator<State> change) {
+        synchronized (this) {
+            State next = change.apply(state);
+            if (next == state) {
+                return;
+            }
+            state = next;
             wakeAll();
-            onLoss.run();
         }
+        onLoss.run();
     }
 
     /** Sets the listener for a lost lease or a timed-out wait. */
