@@ -15,6 +15,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationIds;
+import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.Replicas.Refused;
 import io.granary.node.snapshot.Loading;
@@ -100,9 +101,9 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
             return new ReplicationStatus(file.offset(), epoch, replication.linkDownMs(), true, false,
                     new ReplicationStatus.Log(epoch, syncedOffset, true));
         }
-        // a full sync may replace both in between, and the new ID must not get the old offset
-        ReplicationIds ids = replication.history().ids();
-        long offset = obsolete.claim(replication.offset());
+        ReplicationLog.Position position = replication.history().position();
+        ReplicationIds ids = position.ids();
+        long offset = obsolete.claim(position.offset());
         long term = offset <= ObsoleteFiles.CLAIM ? ReplicationStatus.NO_EPOCH : replication.dataset().termOf(ids, offset);
         boolean turning = turns.get() > 0;
         ReplicationStatus status = new ReplicationStatus(

@@ -145,13 +145,14 @@ public record ReplicationSection(
 
     private void history(InfoWriter out) {
         ReplicationLog history = replication.history();
-        ReplicationIds ids = history.ids();
+        ReplicationLog.Position position = history.position();
+        ReplicationIds ids = position.ids();
         long first = history.firstOffset();
         boolean kept = history.hasHistory();
         out.field("master_failover_state", failover.stage().text())
                 .field("master_replid", ids.id())
                 .field("master_replid2", ids.previousId())
-                .field("master_repl_offset", history.offset())
+                .field("master_repl_offset", position.offset())
                 .field("second_repl_offset", ids.previousEnd());
         if (ids.former().size() > 1) {
             out.field("older_replids",

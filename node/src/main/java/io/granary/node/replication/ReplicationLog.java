@@ -56,6 +56,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     private volatile boolean confirmed;
     /** Not null while replies may wait for the log: for the append-only file, or for replicas. Changed under the lock. */
     private volatile @Nullable SlotEnds ends;
+    /** Written under the monitor, for {@link #position}. */
     private volatile ReplicationIds ids;
     /** Written by {@link #publish} after the bytes. Reads are volatile. */
     private volatile long offset;
@@ -97,6 +98,14 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     public ReplicationIds ids() {
         return ids;
+    }
+
+    /** The name and the end of a history at one moment. */
+    public record Position(ReplicationIds ids, long offset) {}
+
+    /** A full sync replaces both the IDs and the offset. A caller without the lock of a slot must not read them one by one. */
+    public synchronized Position position() {
+        return new Position(ids, offset);
     }
 
     /** Which feature level the log needs, and which its readers have. */
@@ -179,7 +188,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** Starts to record changes. Begins a history with a new ID if there is none. The next change selects its database again. */
     public void activate(String newId) {
         if (!hasHistory()) {
-            ids = ReplicationIds.of(newId);
+            name(ReplicationIds.of(newId));
             begin(offset);
         }
         write(true);
@@ -198,7 +207,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     public void free(String newId) {
         write(false);
         drop();
-        ids = ReplicationIds.of(newId);
+        name(ReplicationIds.of(newId));
     }
 
     /** Begins a copy of another node's history after {@code offset}. This node has the data of that moment. */
@@ -206,8 +215,10 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         write(false);
         drop();
         onDropped.run();
-        ids = history;
-        begin(from);
+        synchronized (this) {
+            name(history);
+            begin(from);
+        }
     }
 
     /** Continues the same history as a replica: from now on only {@link #appendRaw} writes. */
@@ -221,27 +232,27 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** As {@link #follow()}, but under another ID. Nothing may have been appended since the history had that ID. */
     public void follow(ReplicationIds history) {
         follow();
-        ids = history;
+        name(history);
     }
 
     /** Gives the history a new ID. The old ID stays valid up to this point. */
     public void rename(String newId) {
-        ids = ids.renamed(newId, offset);
+        name(ids.renamed(newId, offset));
     }
 
     /** As {@link ReplicationIds#inheriting}. */
     void inherit(String ancestors) {
-        ids = ids.inheriting(ancestors);
+        name(ids.inheriting(ancestors));
     }
 
     /** Takes the last {@link #rename} back. Nothing may have been appended since. */
     void unrename() {
-        ids = ids.beforeRenaming();
+        name(ids.beforeRenaming());
     }
 
     /** Gives the history a new ID and drops the old one, so that no replica can continue from it. */
     public void renameAlone(String newId) {
-        ids = ReplicationIds.of(newId);
+        name(ReplicationIds.of(newId));
     }
 
     /** Continues the history as a primary, under a new ID. Replicas of the old one may continue here. */
@@ -261,6 +272,10 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** Sets the listener that is called, with the locks of all slots held, when a history was given up together with its data. */
     public void onDropped(Runnable told) {
         onDropped = told;
+    }
+
+    private synchronized void name(ReplicationIds next) {
+        ids = next;
     }
 
     private void write(boolean on) {
@@ -519,6 +534,17 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** As {@link #reader(long)}, for a position in the history with this ID. Returns null if the log has another ID by now. */
+    public @Nullable LogReader reader(String id, long after) {
+        LogReader place = reader(after);
+        // a new history gets its ID before its first byte, so this check has to come last
+        if (place != null && !ids.id().equals(id)) {
+            place.close();
+            return null;
+        }
+        return place;
     }
 
     /** Moves a reader to the next block. Returns null if there is nothing more to read for it. */

@@ -2,6 +2,8 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.simulation.Race;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.command.Effects;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -32,6 +34,17 @@ class ReplicationLogTest {
     void noMemoryIsLeft() {
         log.close();
         assertThat(allocator.metric().usedDirectMemory()).isZero();
+    }
+
+    /** A replica that reported the new ID with its old offset would claim writes that it does not have. */
+    @Simulated(seeds = 5)
+    void aFullSyncReplacesTheIdAndTheOffsetAtOnce() {
+        log.follow(ReplicationIds.of(FIRST), 900);
+
+        Race.run(() -> log.follow(ReplicationIds.of(SECOND), 100), () -> {
+            ReplicationLog.Position position = log.position();
+            assertThat(position.offset()).isEqualTo(position.ids().id().equals(FIRST) ? 900 : 100);
+        });
     }
 
     private void set(int database, String key, String value) {

@@ -91,8 +91,7 @@ abstract class FullSync implements ChunkSink {
      */
     final synchronized boolean admit(ReplicaLink link) {
         if (cut != null) {
-            ReplicationLog log = replicas.history();
-            LogReader place = cut.id().equals(log.ids().id()) ? log.reader(cut.offset()) : null;
+            LogReader place = replicas.history().reader(cut.id(), cut.offset());
             if (place == null) {
                 return false;
             }

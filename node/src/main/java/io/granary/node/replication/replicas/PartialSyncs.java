@@ -47,7 +47,7 @@ final class PartialSyncs {
                     + " does not have");
             return null;
         }
-        LogReader place = history.reader(next - 1);
+        LogReader place = history.reader(known.id(), next - 1);
         if (place == null) {
             log.notice("Unable to partial resync with replica " + link.name()
                     + " for lack of backlog (Replica request was: " + next + ").");
