@@ -7,6 +7,7 @@ import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.LongHold;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** A script that runs longer than {@code busy-reply-threshold}. Its event loop runs it in short slices. */
 public final class BusyScript implements LongHold {
@@ -25,11 +26,13 @@ public final class BusyScript implements LongHold {
     private final boolean ofPrimary;
     private final List<byte[]> command = new ArrayList<>();
     private final long startedNanos;
-    private volatile boolean wrote;
-    private volatile boolean killed;
+    /** SCRIPT KILL and the first write of the script run on different event loops, and only one of them may succeed. */
+    private final AtomicReference<Fate> fate = new AtomicReference<>(Fate.KILLABLE);
 
     /** Used by the event loop of the script only. */
     private boolean running = true;
+
+    private enum Fate { KILLABLE, MUST_FINISH, KILLED }
 
     /**
      * Notes that a script is busy.
@@ -79,19 +82,22 @@ public final class BusyScript implements LongHold {
     }
 
     public boolean hasWritten() {
-        return wrote;
+        return fate.get() == Fate.MUST_FINISH;
     }
 
-    public void wrote(boolean now) {
-        wrote = now;
+    /** Sets whether the script has written, or is about to. Returns false if it has been killed, and so must not write. */
+    public boolean wrote(boolean now) {
+        Fate next = now ? Fate.MUST_FINISH : Fate.KILLABLE;
+        return fate.updateAndGet(before -> before == Fate.KILLED ? before : next) == next;
     }
 
     boolean isKilled() {
-        return killed;
+        return fate.get() == Fate.KILLED;
     }
 
-    void kill() {
-        killed = true;
+    /** Returns false if the script has written. */
+    boolean kill() {
+        return fate.compareAndExchange(Fate.KILLABLE, Fate.KILLED) != Fate.MUST_FINISH;
     }
 
     // -- the locks that it holds

@@ -101,9 +101,8 @@ public final class BusyScripts {
         boolean any = false;
         for (BusyScript script : scripts) {
             CommandException against = script.isOfPrimary() ? OF_PRIMARY : script.hasWritten() ? HAS_WRITTEN
-                    : script.isFunction() == functions ? null : script.refusal();
+                    : script.isFunction() != functions ? script.refusal() : script.kill() ? null : HAS_WRITTEN;
             if (against == null) {
-                script.kill();
                 any = true;
             } else {
                 reason = against;

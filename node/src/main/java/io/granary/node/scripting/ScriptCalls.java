@@ -186,7 +186,10 @@ final class ScriptCalls {
             execution.refused(command, refusal);
             throw refusal;
         }
-        wrote |= command.is(CommandFlag.WRITE);
+        if (!wrote && command.is(CommandFlag.WRITE)) {
+            watch.beforeFirstWrite();
+            wrote = true;
+        }
         long before = limited ? slotBytes() : 0;
         readBytes += execution.run(caller, command, request, reply);
         if (limited) {

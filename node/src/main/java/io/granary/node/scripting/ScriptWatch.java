@@ -83,6 +83,13 @@ final class ScriptWatch implements Runnable {
         }
     }
 
+    /** From now on, SCRIPT KILL refuses to stop the script. If it has already succeeded, the script ends without a change. */
+    void beforeFirstWrite() {
+        if (busy != null && !busy.wrote(true)) {
+            throw killed();
+        }
+    }
+
     /** Lets the event loop do other work while the script waits for a busy one. SCRIPT KILL ends only that one. */
     void awaitBusyScript() {
         dueNanos = clock.nanos();
@@ -126,10 +133,14 @@ final class ScriptWatch implements Runnable {
         calls.execution().services().keyspace().holdLong(script);
         stopping.stop(script);
         if (busyScripts.mustEnd(script)) {
-            log.notice("Lua script killed by user with SCRIPT KILL.");
-            throw new LuaTermination("Script killed by user with SCRIPT KILL...");
+            throw killed();
         }
         dueNanos = clock.nanos() + SLICE_NANOS;
+    }
+
+    private LuaTermination killed() {
+        log.notice("Lua script killed by user with SCRIPT KILL.");
+        return new LuaTermination("Script killed by user with SCRIPT KILL...");
     }
 
     private void endIfTooLong(NodeCall running, long ranMs) {

@@ -52,6 +52,28 @@ class BusyScriptsInClusterTest {
         }
     }
 
+    /** The first write takes long, so SCRIPT KILL usually arrives during it, on another event loop. */
+    @Test
+    void aScriptIsNeverKilledAfterItsFirstWrite() {
+        String script = """
+                local function micros() local now = redis.call('TIME') return now[1] * 1000000 + now[2] end
+                local begun = micros()
+                while micros() - begun < 50000 do end
+                redis.call('PUBLISH', 'script', 'writes')
+                redis.call('SETRANGE', KEYS[1], 50000000, 'x')
+                return 'complete'""";
+        try (EmbeddedCluster cluster = start(); Connection caller = Connection.raw(cluster.node(0).port());
+                Connection killer = Connection.raw(cluster.node(0).port()); Connection listener = Connection.raw(cluster.node(0).port())) {
+            listener.cli("SUBSCRIBE", "script");
+            caller.request("EVAL", script, "1", "key");
+            assertThat(listener.reply()).contains("writes");
+            boolean killed = killer.cli("SCRIPT", "KILL").equals("OK");
+
+            assertThat(caller.reply()).contains(killed ? "killed by user" : "complete");
+            assertThat(caller.cli("EXISTS", "key")).isEqualTo(killed ? "(integer) 0" : "(integer) 1");
+        }
+    }
+
     /** They would have to wait for the script, which may run on their own event loop. */
     @Test
     void transactionsThatWatchItsSlotAndPausesAreRefused() {
