@@ -94,7 +94,8 @@ final class AofState {
 
     /** Whether {@code appendonly} is on. */
     boolean enabled() {
-        return phase == Phase.FIRST_BASE || phase == Phase.ON;
+        Phase now = phase;
+        return now == Phase.FIRST_BASE || now == Phase.ON;
     }
 
     /** Whether the files contain all data, or all data up to {@link #end}. */

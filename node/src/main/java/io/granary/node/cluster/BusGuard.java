@@ -107,8 +107,9 @@ final class BusGuard {
 
     /** Whether the next link to a target starts with a handshake. */
     boolean usesHandshake(String target) {
-        boolean skipped = withoutHandshake.remove(target) && secrets.optional();
-        return !skipped && !secrets.secrets().isEmpty();
+        BusSecrets now = secrets;
+        boolean skipped = withoutHandshake.remove(target) && now.optional();
+        return !skipped && !now.secrets().isEmpty();
     }
 
     /** Called when a target has closed a link instead of replying to the hello, as Redis and Valkey do. */

@@ -170,7 +170,7 @@ public final class NodeCondition {
     public @Nullable CommandException refusal(Restrictions.State state, Restriction row, int server) {
         return !state.isActive(row) ? null : switch (row) {
             case AOF_FAILED -> unwritten;
-            case NO_QUORUM, FEW_REPLICAS -> lacksReplicas(state) && !diskFails(state) ? row.error() : null;
+            case NO_QUORUM, FEW_REPLICAS, ABSENT_REPLICAS -> lacksReplicas(state) && !diskFails(state) ? row.error() : null;
             case FOLLOWING -> refusalOfFollower(server);
             case EMPTIED, ASYNC_LOADING -> state.isActive(Restriction.LOADING) ? null : row.error();
             default -> row.error();
@@ -314,8 +314,8 @@ public final class NodeCondition {
 
     private boolean lacksReplicas(Restrictions.State state) {
         // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
-        return (state.isActive(Restriction.FEW_REPLICAS) || state.isActive(Restriction.NO_QUORUM))
-                && !state.isActive(Restriction.FAILOVER) && !replica;
+        return (state.isActive(Restriction.FEW_REPLICAS) || state.isActive(Restriction.ABSENT_REPLICAS)
+                || state.isActive(Restriction.NO_QUORUM)) && !state.isActive(Restriction.FAILOVER) && !replica;
     }
 
     // ---- what replies promise ----

@@ -207,8 +207,9 @@ public final class Replication implements AutoCloseable {
      * this replica has confirmed for a write quorum.
      */
     boolean mayConfirm() {
-        InSyncState now = inSync;
-        return !ending || now.marked() || now.latest() == null;
+        boolean ends = ending;
+        InSyncState known = inSync;
+        return !ends || known.marked() || known.latest() == null;
     }
 
     /** What the cluster knows of the in-sync set of this shard. */
