@@ -55,8 +55,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 peers.agreement().indexes());
         NodeFeature undo = undo(base, storage, peers, copies, node);
         NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
-                peers::view, peers.nodes(), peers.ports(), peers.cluster().endpoints(), clients.registry(), base.tls(),
-                peers.agreement()::isCatchingUp, () -> peers.cluster().diagnostics().confirming(), base.condition()::isInactiveSite,
+                peers.cluster()::diagnosed, peers.nodes(), peers.ports(), peers.cluster().endpoints(), clients.registry(), base.tls(),
+                peers.agreement()::isCatchingUp, base.condition()::isInactiveSite,
                 () -> copies.replication().state().connected(), base.clock(), base.log(), base.faults()), base.configuration());
         NodeFeature compression = new ValueCompression(storage.keyspace(), base.configuration(), new ValueCompression.Services(
                 base.condition(), storage.memoryGuard(), storage.propagation(), new StreamReaders(copies.replicas()), peers::view,

@@ -339,7 +339,13 @@ public final class Cluster implements ClusterServices, AutoCloseable {
 
     @Override
     public Diagnostics diagnostics() {
-        return driver().diagnostics();
+        DiagnosedView now = diagnosed();
+        return now == null ? Diagnostics.NONE : now.diagnostics();
+    }
+
+    /** The current view with its diagnostics; null as {@link #viewIfPresent}. */
+    public @Nullable DiagnosedView diagnosed() {
+        return driver == null ? null : driver.diagnosed();
     }
 
     GossipDriver driver() {

@@ -46,11 +46,12 @@ public final class ClusterProblems implements ProblemSource {
 
     @Override
     public void report(ProblemReport report) {
-        ClusterView view = cluster.viewIfPresent();
-        if (view == null) {
+        DiagnosedView diagnosed = cluster.diagnosed();
+        if (diagnosed == null) {
             return;
         }
-        Diagnostics diagnostics = cluster.diagnostics();
+        ClusterView view = diagnosed.view();
+        Diagnostics diagnostics = diagnosed.diagnostics();
         if (view.size() == 0) {
             report.add(Problem.of(ProblemCode.NO_CLUSTER, Effect.NO_SERVICE, "serves no client, because no slot has an owner")
                     .in(SlotSet.ALL));

@@ -3,7 +3,6 @@ package io.granary.node.cluster;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.DataChange;
-import io.granary.gossip.Diagnostics;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
@@ -81,7 +80,6 @@ public final class GossipDriver {
     private final CompletableFuture<Void> firstSave = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Output.Answer>> questions = new HashMap<>();
     private @Nullable Gossip machine;
-    private volatile Diagnostics diagnostics = Diagnostics.NONE;
     private @Nullable EventForwarder events;
     private Consumer<Map<NodeId, String>> versions = _ -> { };
     private volatile Consumer<NodeId> onRestart = _ -> { };
@@ -199,8 +197,8 @@ public final class GossipDriver {
     }
 
     /** As of the last view or tick. From any thread. */
-    Diagnostics diagnostics() {
-        return diagnostics;
+    DiagnosedView diagnosed() {
+        return shown.diagnosed();
     }
 
     /** Forwards keyspace events to the nodes whose clients want them, while {@code enabled} is set. Call this before {@link #start}. */
@@ -430,11 +428,11 @@ public final class GossipDriver {
         told = input instanceof Input.Replicated(ReplicationStatus status) ? status : told;
         if (machine != null) {
             List<Output> outputs = machine.handle(nowMs(), input);
-            if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
-                diagnostics = machine.diagnostics();
-            }
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
+            if (input instanceof Input.Tick) {
+                shown.diagnose(machine.diagnostics());
+            }
         }
         if (rare && machine != null) {
             tickWithin(machine.tickMs());
@@ -470,7 +468,7 @@ public final class GossipDriver {
     }
 
     private void publish(ClusterView view) {
-        shown.publish(view, replication);
+        shown.publish(new DiagnosedView(view, Objects.requireNonNull(machine).diagnostics()), replication);
         SlotSet inherited = unfinished.takeInherited();
         if (!inherited.isEmpty()) {
             shown.drop(inherited.toArray());

@@ -1,6 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Diagnostics;
 import io.granary.node.system.Clock;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -23,12 +24,12 @@ final class PublishedView {
     private int promotions;
     /** Slots whose keys are to be deleted once this node has become a primary and may change data. */
     private final List<int[]> droppedWhenPromoted = new ArrayList<>();
-    /** Null before the first view, as {@link #view}. */
+    /** Null before the first view, as {@link #shown}. */
     @SuppressWarnings("NullAway.Init")
-    private ClusterView latest;
+    private DiagnosedView latest;
     private SlotSet frozen = SlotSet.EMPTY;
     @SuppressWarnings("NullAway.Init")
-    private volatile ClusterView view;
+    private volatile DiagnosedView shown;
     private volatile Consumer<SlotSet> onOwnersChange = _ -> { };
     private volatile Runnable onServingLess = () -> { };
     /** Notified of each new view. */
@@ -58,44 +59,61 @@ final class PublishedView {
     }
 
     /** The current view, from any thread; null before the first view. */
+    @SuppressWarnings("NullAway") // only callers that run before the node has started check for null
     ClusterView view() {
-        return view;
+        DiagnosedView now = shown;
+        return now == null ? null : now.view();
+    }
+
+    /** The current view with its diagnostics, from any thread; null before the first view. */
+    DiagnosedView diagnosed() {
+        return shown;
     }
 
     /** Waits until the view meets a condition, at most {@code mostMs}. Returns the latest view. Not for the bus thread. */
     ClusterView await(Predicate<ClusterView> wanted, long mostMs) throws InterruptedException {
         long begunNanos = clock.nanos();
-        ClusterView seen = view;
+        ClusterView seen = view();
         while (!wanted.test(seen)) {
             synchronized (published) {
                 long leftMs = mostMs - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - begunNanos);
-                if (view == seen && leftMs > 0) {
+                if (view() == seen && leftMs > 0) {
                     published.wait(leftMs);
-                } else if (view == seen) {
+                } else if (view() == seen) {
                     return seen;
                 }
             }
-            seen = view;
+            seen = view();
         }
         return seen;
     }
 
-    void publish(ClusterView next, ReplicationOrders replication) {
+    void publish(DiagnosedView next, ReplicationOrders replication) {
         latest = next;
         if (promotions == 0) {
             show(replication);
         }
     }
 
+    /** Replaces the diagnostics of the latest view. */
+    void diagnose(Diagnostics diagnostics) {
+        latest = new DiagnosedView(latest.view(), diagnostics);
+        if (promotions == 0) {
+            shown = latest;
+        }
+    }
+
     private void show(ReplicationOrders replication) {
-        SlotSet now = latest.handOvers().frozen();
+        ClusterView before = view();
+        ClusterView next = latest.view();
+        SlotSet now = next.handOvers().frozen();
         boolean holds = !now.isEmpty() || !frozen.isEmpty();
         if (holds) {
             replication.freeze(now);
         }
-        SlotSet lost = view == null ? SlotSet.EMPTY : latest.lostSince(view);
-        boolean less = !lost.isEmpty() || view != null && servesLess(view, latest);
-        view = latest;
+        SlotSet lost = before == null ? SlotSet.EMPTY : next.lostSince(before);
+        boolean less = !lost.isEmpty() || (before != null && servesLess(before, next));
+        shown = latest;
         if (!lost.isEmpty()) {
             onOwnersChange.accept(lost);
             replication.replaced();

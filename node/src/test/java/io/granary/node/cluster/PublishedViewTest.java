@@ -3,10 +3,12 @@ package io.granary.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.system.Clock;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +39,9 @@ class PublishedViewTest {
     void theOldViewIsShownAndNoKeyDeletedUntilThePromotionIsDone() {
         ClusterView before = view();
         ClusterView after = view();
-        shown.publish(before, replication);
+        shown.publish(new DiagnosedView(before, Diagnostics.NONE), replication);
         shown.promote(1, replication);
-        shown.publish(after, replication);
+        shown.publish(new DiagnosedView(after, Diagnostics.NONE), replication);
         shown.drop(new int[] {1});
         assertThat(shown.view()).isSameAs(before);
         assertThat(dropped).isEmpty();
@@ -51,9 +53,24 @@ class PublishedViewTest {
     }
 
     @Test
+    void diagnosticsAreNeverShownWithAnEarlierView() {
+        Diagnostics confirming = new Diagnostics(false, List.of(), true, false, "", "", SlotSet.EMPTY, List.of(), List.of());
+        DiagnosedView before = new DiagnosedView(view(), confirming);
+        ClusterView after = view();
+        shown.publish(before, replication);
+        shown.promote(1, replication);
+        shown.publish(new DiagnosedView(after, confirming), replication);
+        shown.diagnose(Diagnostics.NONE);
+        assertThat(shown.diagnosed()).isEqualTo(before);
+        promotions.getFirst().run();
+        delayed.getFirst().run();
+        assertThat(shown.diagnosed()).isEqualTo(new DiagnosedView(after, Diagnostics.NONE));
+    }
+
+    @Test
     void aWaitThatTimesOutReturnsTheLastView() throws InterruptedException {
         ClusterView only = view();
-        shown.publish(only, replication);
+        shown.publish(new DiagnosedView(only, Diagnostics.NONE), replication);
         assertThat(shown.await(_ -> false, 5)).isSameAs(only);
         assertThat(shown.await(_ -> true, Long.MAX_VALUE)).isSameAs(only);
     }

@@ -11,6 +11,7 @@ import java.util.Set;
 /**
  * What this node knows as a Sentinel at one moment.
  *
+ * @param unconfirmed whether this node may have been replaced while it was away
  * @param servers by their names; empty if this node knows no owner
  * @param owners of the same servers; the place of a server may be another node
  * @param replicas of the same servers, if they serve reads
@@ -18,7 +19,7 @@ import java.util.Set;
  * @param sentinels the other nodes that answer as Sentinels
  */
 record Outlook(
-        ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, Map<String, List<Place>> replicas,
+        ClusterView view, boolean unconfirmed, Map<String, Place> servers, Map<String, NodeView> owners, Map<String, List<Place>> replicas,
         Set<NodeId> unsynced, List<Place> sentinels) {
 
     List<Place> replicasOf(String server) {
@@ -40,11 +41,13 @@ record Outlook(
      * answers only for owners that the other voters cannot replace, so that clients still find their replicas.
      */
     boolean isReliable() {
-        return hasQuorum() || (!namesMyself()
-                && owners.values().stream().noneMatch(owner -> view.voters().isMajority(voter -> !voter.equals(owner.id()))));
+        if (namesMyself()) {
+            return hasQuorum() && !unconfirmed;
+        }
+        return hasQuorum() || owners.values().stream().noneMatch(owner -> view.voters().isMajority(voter -> !voter.equals(owner.id())));
     }
 
-    boolean namesMyself() {
+    private boolean namesMyself() {
         return owners.values().stream().anyMatch(owner -> owner.is(NodeFlag.MYSELF));
     }
 

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.cluster.DiagnosedView;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.SentinelNames;
 import io.granary.node.network.NodeConnector;
@@ -39,7 +40,8 @@ final class PortDirectory {
      * address, if it forwards its clients. It does not stand in for an owner that rejects its polls: that owner would reject the
      * forwarded clients, too.
      */
-    Outlook outlook(ClusterView view) {
+    Outlook outlook(DiagnosedView diagnosed) {
+        ClusterView view = diagnosed.view();
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
         boolean forwards = configuration.flag("standalone-forwarding").value();
         Map<String, Place> servers = new LinkedHashMap<>();
@@ -61,7 +63,7 @@ final class PortDirectory {
         Set<NodeId> unsynced = owners.values().stream().flatMap(owner -> view.replicasOf(owner.id()).stream())
                 .filter(node -> node.is(NodeFlag.MYSELF) ? !inSync.getAsBoolean() : ports.isOutOfSync(node))
                 .map(NodeView::id).collect(Collectors.toSet());
-        return new Outlook(view, servers, owners, replicas, unsynced, sentinels(view));
+        return new Outlook(view, diagnosed.diagnostics().confirming(), servers, owners, replicas, unsynced, sentinels(view));
     }
 
     private List<Place> replicas(ClusterView view, NodeView owner, int server) {

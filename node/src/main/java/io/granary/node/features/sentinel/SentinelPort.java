@@ -6,9 +6,9 @@ import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 import static io.granary.slots.command.CommandFlag.STALE;
 
-import io.granary.gossip.ClusterView;
 import io.granary.node.acl.Users;
 import io.granary.node.client.ClientRegistry;
+import io.granary.node.cluster.DiagnosedView;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.BindAddresses;
 import io.granary.node.config.BindAddresses.BindAddress;
@@ -71,15 +71,14 @@ public final class SentinelPort implements NodeFeature {
     private volatile boolean serving;
 
     /**
-     * @param view null without cluster mode
+     * @param diagnosed null without cluster mode
      * @param outdated whether the users may have changed while this node was away
-     * @param unconfirmed whether this node may have been replaced while it was away
      * @param inactiveSite whether the cluster is a site of a pair that is not active
      * @param inSync whether this node is a replica that applies the log of its primary
      */
     public record Services(
-            Supplier<@Nullable ClusterView> view, NodeConnector nodes, PeerPorts ports, Endpoints endpoints, ClientRegistry registry,
-            NodeTls tls, BooleanSupplier outdated, BooleanSupplier unconfirmed, BooleanSupplier inactiveSite, BooleanSupplier inSync,
+            Supplier<@Nullable DiagnosedView> diagnosed, NodeConnector nodes, PeerPorts ports, Endpoints endpoints, ClientRegistry registry,
+            NodeTls tls, BooleanSupplier outdated, BooleanSupplier inactiveSite, BooleanSupplier inSync,
             Clock clock, NodeLog log, Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
@@ -237,7 +236,7 @@ public final class SentinelPort implements NodeFeature {
 
     /** Publishes what has changed. It runs before each request, so that no subscriber misses a move after a reply. */
     private Outlook catchUp() {
-        Outlook now = directory.outlook(view());
+        Outlook now = directory.outlook(Objects.requireNonNull(node.diagnosed().get()));
         List<Announcements.Change> changes = announcements.next(now);
         if (!offersServer(now)) {
             List.copyOf(sessions).forEach(SentinelSession::close);
@@ -248,12 +247,7 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private boolean offersServer(Outlook now) {
-        return !now.servers().isEmpty() && now.isReliable() && !node.inactiveSite().getAsBoolean()
-                && !(now.namesMyself() && node.unconfirmed().getAsBoolean());
-    }
-
-    private ClusterView view() {
-        return Objects.requireNonNull(node.view().get());
+        return !now.servers().isEmpty() && now.isReliable() && !node.inactiveSite().getAsBoolean();
     }
 
     /** Ends the thread, and with it all sockets. */
