@@ -30,6 +30,8 @@ public final class Plays {
     private static final int STEPS = 25;
     private static final int STEPS_OF_MANY_PRIMARIES = 8;
     private static final int SEEDS_OF_SOAK = 20;
+    /** Coprime with the numbers by which a seed chooses its test and its course. */
+    private static final int SEEDS_PER_PREEMPTION_CYCLE = 7;
     private static final List<Course> OF_PRODUCTION = List.of(Course.WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM,
             Course.WITH_CHANGING_NODES, Course.PLANNED_WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM, Course.WITH_FILES,
             Course.WITHOUT_FILES);
@@ -38,12 +40,14 @@ public final class Plays {
 
     /** Plays the seed of the running simulation with one node. */
     static void simulateNode(Path folder) {
+        preemptInSomePlays();
         List<Step> steps = Step.sequence(new SplittableRandom(Simulation.seed()), Step.Kind.OF_ONE_NODE, STEPS);
         requireNone(Story.play(folder, Simulation.seed(), Simulation.steps(steps)));
     }
 
     /** Plays the seed of the running simulation with a cluster. */
     public static void simulateCluster(Path folder, Course course, Function<RandomGenerator, List<Feature>> features) throws IOException {
+        preemptInSomePlays();
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         List<Step> steps = Step.simulatedSequence(random, course.simulatedSteps(), STEPS);
         List<Feature> chosen = features.apply(random);
@@ -65,6 +69,13 @@ public final class Plays {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         List<Step> steps = Step.simulatedSequence(random, Course.WITH_FILES.simulatedSteps(), STEPS_OF_MANY_PRIMARIES);
         requireNone(ClusterStory.play(folder, Conditions.ofManyPrimaries(steps), Features.histories(true), Simulation.steps(steps)));
+    }
+
+    /** The other plays keep the timing of an idle machine, in which a node takes its steps without a gap. */
+    private static void preemptInSomePlays() {
+        if (Math.floorMod(Simulation.seed(), SEEDS_PER_PREEMPTION_CYCLE) > SEEDS_PER_PREEMPTION_CYCLE / 2) {
+            Simulation.preemptThreads();
+        }
     }
 
     private static void requireNone(List<String> problems) {

@@ -251,7 +251,7 @@ final class Scheduler {
 
     /** Sometimes lets other threads run. The threads of tests are exempt, so that an oracle still sees all nodes at one instant. */
     void mayPreempt(int point) {
-        if (!preempts || running.host.isOfClients()) {
+        if (running.host.isOfClients()) {
             return;
         }
         if (point >= visits.length) {

@@ -242,6 +242,14 @@ public final class Simulation {
         return current;
     }
 
+    /** Runs at each shared access, so it returns early in a play without preemption. */
+    static void mayPreempt(int point) {
+        Simulation play = current;
+        if (play != null && play.scheduler.preempts && isRunning()) {
+            play.scheduler.mayPreempt(point);
+        }
+    }
+
     /** As {@link #note}, but the line is no event for {@link #awaitLine}. So a line for debugging does not change the play. */
     void print(String text) {
         lines.add(new Line(scheduler.nowNanos(), network.outside(), scheduler.host().name() + " prints: " + text.stripTrailing()));

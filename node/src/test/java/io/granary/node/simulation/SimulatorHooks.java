@@ -79,8 +79,6 @@ public final class SimulatorHooks {
 
     /** See {@link SharedAccesses}. */
     public static void mayPreempt(int point) {
-        if (Simulation.isRunning()) {
-            Simulation.current().scheduler().mayPreempt(point);
-        }
+        Simulation.mayPreempt(point);
     }
 }
