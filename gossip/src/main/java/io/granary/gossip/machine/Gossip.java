@@ -24,6 +24,7 @@ import io.granary.gossip.failover.ReplicaMigration;
 import io.granary.gossip.failover.ShardSplit;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
+import io.granary.gossip.members.AddressRumors;
 import io.granary.gossip.members.ClusterHealth;
 import io.granary.gossip.members.DuplicateDetector;
 import io.granary.gossip.members.FailureDetector;
@@ -79,6 +80,7 @@ public final class Gossip {
     private final PingScheduler pings;
     private final IdleDetector idle;
     private final Membership membership;
+    private final AddressRumors rumors;
     private final DuplicateDetector duplicates;
     private final FailureDetector failures;
     private final VoterProbe voterProbe;
@@ -146,6 +148,7 @@ public final class Gossip {
         this.pings = new PingScheduler(state, messages, links, health);
         this.idle = new IdleDetector(state, pings);
         this.membership = new Membership(state, links, blacklist, pings);
+        this.rumors = new AddressRumors(state, links, membership);
         this.duplicates = new DuplicateDetector(state, links, messages);
         this.failures = new FailureDetector(state, messages, safety.pledges());
         this.voterProbe = new VoterProbe(state, messages);
@@ -153,8 +156,8 @@ public final class Gossip {
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), epochBump, safety.reelection(), known);
         this.messageHandler = new MessageHandler(
-                state, links, messages, membership, duplicates, failures, voterProbe, claims, epochs, safety.votes(), election, manual,
-                safety, handOver, blacklist, known, fileRecovery, voters, inSync);
+                state, links, messages, membership, rumors, duplicates, failures, voterProbe, claims, epochs, safety.votes(), election,
+                manual, safety, handOver, blacklist, known, fileRecovery, voters, inSync);
         this.operators = new OperatorCommands(
                 state, links, messages, membership, failures, epochs,
                 new FailoverCommands(state, role, manual, epochs), blacklist, ignoredClaims,
@@ -357,6 +360,7 @@ public final class Gossip {
             node.pingSentMs = node.pingSentMs == 0 ? 0 : state.nowMs;
             node.pongReceivedMs = node.pongReceivedMs == 0 ? 0 : state.nowMs;
         }
+        membership.started();
         fileRecovery.begin();
         safety.unresolved().started();
         unconfirmed.started();
@@ -415,6 +419,7 @@ public final class Gossip {
     private void tick() {
         boolean second = takeSecond();
         membership.tick();
+        rumors.tick();
         duplicates.tick();
         links.tick();
         pings.tick(second);

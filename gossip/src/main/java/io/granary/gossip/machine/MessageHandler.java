@@ -19,6 +19,7 @@ import io.granary.gossip.failover.NodesFileRecovery;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
+import io.granary.gossip.members.AddressRumors;
 import io.granary.gossip.members.DuplicateDetector;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
@@ -52,6 +53,7 @@ final class MessageHandler {
     private final Links links;
     private final Messages messages;
     private final Membership membership;
+    private final AddressRumors rumors;
     private final DuplicateDetector duplicates;
     private final FailureDetector failures;
     private final VoterProbe voterProbe;
@@ -79,6 +81,7 @@ final class MessageHandler {
             Links links,
             Messages messages,
             Membership membership,
+            AddressRumors rumors,
             DuplicateDetector duplicates,
             FailureDetector failures,
             VoterProbe voterProbe,
@@ -98,6 +101,7 @@ final class MessageHandler {
         this.links = links;
         this.messages = messages;
         this.membership = membership;
+        this.rumors = rumors;
         this.duplicates = duplicates;
         this.failures = failures;
         this.voterProbe = voterProbe;
@@ -131,7 +135,7 @@ final class MessageHandler {
             fromMember(link, sender, message);
         } else if (message instanceof BusMessage.Heartbeat heartbeat && link.inbound) {
             fromUnknownNode(link, heartbeat);
-        } else if (message instanceof BusMessage.Heartbeat heartbeat) {
+        } else if (message instanceof BusMessage.Heartbeat heartbeat && !rumors.onReply(link, heartbeat.header())) {
             fromUnexpectedNode(link, heartbeat);
         }
     }
@@ -395,11 +399,7 @@ final class MessageHandler {
         } else if (node != state.myself && !node.is(NodeFlag.HANDSHAKE)) {
             failures.reported(node, sender, entry);
             failures.onGossip(node, entry);
-            // If the node is connected to this one, its own address counts. Gossip about it may predate its move.
-            boolean needsAddress = node.isFailing() || (node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node));
-            if (needsAddress && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
-                membership.onAddressGossip(node, entry);
-            }
+            rumors.onGossip(node, entry);
         }
     }
 

@@ -42,6 +42,9 @@ public final class Membership {
     private final Blacklist blacklist;
     private final PingScheduler pings;
 
+    /** This node's own address in its nodes file, until a connection shows whether it is still valid; otherwise empty. */
+    private String unconfirmedIp = "";
+
     public Membership(ClusterState state, Links links, Blacklist blacklist, PingScheduler pings) {
         this.state = state;
         this.links = links;
@@ -132,7 +135,7 @@ public final class Membership {
 
     /** Aborts handshakes that have timed out, and repeats those that only this node has completed. */
     public void tick() {
-        long timeoutMs = Math.max(state.settings.nodeTimeoutMs(), MIN_HANDSHAKE_TIMEOUT_MS);
+        long timeoutMs = handshakeTimeoutMs();
         for (Node node : state.copyOfNodes()) {
             if (node.is(NodeFlag.HANDSHAKE)) {
                 if (state.nowMs - node.createdMs > timeoutMs) {
@@ -142,6 +145,10 @@ public final class Membership {
                 meetAgain(node, timeoutMs);
             }
         }
+    }
+
+    long handshakeTimeoutMs() {
+        return Math.max(state.settings.nodeTimeoutMs(), MIN_HANDSHAKE_TIMEOUT_MS);
     }
 
     private void meetAgain(Node node, long timeoutMs) {
@@ -242,40 +249,44 @@ public final class Membership {
         if (link == node.link || ip.isEmpty()) {
             return;
         }
-        if (move(node, ip, port, tlsPort, header.busPort())) {
-            state.notice("Address updated for node " + node + ", now " + ip + ":" + port);
+        if (node.ip.equals(ip) && node.port == port && node.tlsPort == tlsPort && node.busPort == header.busPort()) {
+            return;
         }
-    }
-
-    private boolean move(Node node, String ip, int port, int tlsPort, int busPort) {
-        if (node.ip.equals(ip) && node.port == port && node.tlsPort == tlsPort && node.busPort == busPort) {
-            return false;
-        }
-        boolean moved = !node.ip.equals(ip) || node.busPort != busPort;
+        boolean moved = !node.ip.equals(ip) || node.busPort != header.busPort();
         node.ip = ip;
         node.port = port;
         node.tlsPort = tlsPort;
-        node.busPort = busPort;
+        node.busPort = header.busPort();
         node.flags.remove(NodeFlag.NOADDR);
         if (moved && node.link != null) {
             links.close(node.link);
         }
         links.resetBackoff(node);
         links.connect(node);
+        pings.announce();
         state.changedLazySave();
-        return true;
+        state.notice("Address updated for node " + node + ", now " + ip + ":" + port);
+    }
+
+    /** Called when this node starts. It may have another address than its previous process. */
+    public void started() {
+        unconfirmedIp = state.myself.ip;
     }
 
     /**
      * Learns this node's own address from an inbound connection. The address at which a MEET arrived always replaces the known one, because
-     * the cluster uses it. Any other address counts only if none is known yet.
+     * the cluster uses it. Any other address counts only if none is known yet, or if the node may have moved: the first member to connect
+     * then replaces the stored address. A host may have several addresses, so the stored one returns if a connection arrives at it.
      */
     public void learnOwnAddress(Link link, boolean meet) {
         Node myself = state.myself;
-        if (!state.settings.announceIp().isEmpty() || link.localIp.isEmpty() || link.localIp.equals(myself.ip)) {
+        if (!state.settings.announceIp().isEmpty() || link.localIp.isEmpty()) {
             return;
         }
-        if (meet || myself.ip.isEmpty()) {
+        boolean certain = meet || myself.ip.isEmpty() || link.localIp.equals(unconfirmedIp);
+        boolean mayHaveMoved = link.node != null && myself.ip.equals(unconfirmedIp);
+        unconfirmedIp = certain ? "" : unconfirmedIp;
+        if ((certain || mayHaveMoved) && !link.localIp.equals(myself.ip)) {
             myself.ip = link.localIp;
             state.notice("IP address for this node updated to " + myself.ip);
             state.changedLazySave();
@@ -322,14 +333,6 @@ public final class Membership {
             node.storedFrom = state.out.nextGeneration();
             state.add(node);
             state.learned(false);
-        }
-    }
-
-    /** Adopts a new address from gossip, for a node that another member can reach and this node cannot. */
-    public void onAddressGossip(Node node, GossipEntry entry) {
-        if (!entry.is(NodeFlag.NOADDR) && !entry.ip().isEmpty()) {
-            move(node, entry.ip(), clientPort(entry.port(), entry.secondPort()),
-                    tlsPort(entry.port(), entry.secondPort()), entry.busPort());
         }
     }
 

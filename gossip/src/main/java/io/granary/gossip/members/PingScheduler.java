@@ -63,8 +63,8 @@ public final class PingScheduler {
     }
 
     /**
-     * Called when a node has joined. This node pings some others with the next tick, so that all nodes of a new cluster know each other
-     * within a second or two.
+     * Called when a node has joined or moved. This node pings some others with the next tick, so that all nodes of a cluster find each
+     * other within a second or two.
      */
     void announce() {
         announcing = true;
