@@ -45,6 +45,11 @@ public final class AddressRumors {
         if (!differs || !isMissing(member) || entry.is(NodeFlag.NOADDR) || entry.ip().isEmpty() || peers.size() >= MAX_RUMORS) {
             return;
         }
+        if (member.is(NodeFlag.NOADDR) && member.dataReceivedMs == 0 && state.open.migrating.containsValue(member)) {
+            // there is no address to lose, and clients need one for their redirections
+            membership.adoptAddress(member, entry);
+            return;
+        }
         Node peer = new Node(member.id, member.shard(), state.nowMs);
         peer.flags.add(NodeFlag.HANDSHAKE);
         peer.ip = entry.ip();

@@ -249,14 +249,22 @@ public final class Membership {
         if (link == node.link || ip.isEmpty()) {
             return;
         }
-        if (node.ip.equals(ip) && node.port == port && node.tlsPort == tlsPort && node.busPort == header.busPort()) {
-            return;
+        if (!node.ip.equals(ip) || node.port != port || node.tlsPort != tlsPort || node.busPort != header.busPort()) {
+            move(node, ip, port, tlsPort, header.busPort());
         }
-        boolean moved = !node.ip.equals(ip) || node.busPort != header.busPort();
+    }
+
+    /** Takes the address of a node from gossip, without verifying it. */
+    void adoptAddress(Node node, GossipEntry entry) {
+        move(node, entry.ip(), clientPort(entry.port(), entry.secondPort()), tlsPort(entry.port(), entry.secondPort()), entry.busPort());
+    }
+
+    private void move(Node node, String ip, int port, int tlsPort, int busPort) {
+        boolean moved = !node.ip.equals(ip) || node.busPort != busPort;
         node.ip = ip;
         node.port = port;
         node.tlsPort = tlsPort;
-        node.busPort = header.busPort();
+        node.busPort = busPort;
         node.flags.remove(NodeFlag.NOADDR);
         if (moved && node.link != null) {
             links.close(node.link);
