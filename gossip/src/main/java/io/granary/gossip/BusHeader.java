@@ -74,14 +74,17 @@ public record BusHeader(
     /** The sender stores and forwards each {@link InSyncRecord}, as every Granary node does. Redis and Valkey do not. */
     public static final int KEEPS_RECORDS = 1 << 27;
 
+    /** The sender requests and grants pledges that are longer than the default, and waits for them as a new voter. */
+    public static final int EXTENDS_PLEDGES = 1 << 28;
+
     /**
      * The fields that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read.
      *
      * @param boot the boot ID: a random number that identifies the sender's process
      * @param sequence orders the messages with the same boot ID
      * @param replyTo the sequence number of the ping to which this message replies; 0 if it is no reply
-     * @param pledgeMs how long the sender pledges not to vote against the receiver, from when it received the ping; 0 to
-     *     {@link #PLEDGE_LIMIT_MS}
+     * @param pledgeMs how long the sender pledges not to vote against the receiver, from when it received the ping; in a ping: the
+     *     duration that the sender requests, or 0 for the default; at most {@link #PLEDGE_LIMIT_MS}
      * @param campaigning whether the sender is a candidate, or has been elected or replaced and has not stored that yet
      * @param behind whether the sender is a primary that has lost data and waits for a replica to replace it
      * @param confirmation in a ping: the receiver must reply only when its current state is on disk; in the reply: it is, and the sender

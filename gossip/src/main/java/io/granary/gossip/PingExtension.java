@@ -27,7 +27,11 @@ public sealed interface PingExtension {
 
     /** What the sender knows about slot owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
     sealed interface OfOwners extends PingExtension
-            permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage, InSyncRecord, Fence, Copy, Machine {}
+            permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage, InSyncRecord, Fence, Copy,
+                    Machine, RemainingPledges {}
+
+    /** In a reply: the time after which all extended pledges that the sender has requested have expired. Omitted if it is 0. */
+    record RemainingPledges(int ms) implements OfOwners {}
 
     /** Each {@link InSyncRecord} of an earlier term is void. */
     record Fence(long term) implements OfOwners {}

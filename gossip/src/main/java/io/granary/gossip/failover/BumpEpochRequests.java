@@ -30,7 +30,8 @@ public final class BumpEpochRequests {
     }
 
     public void bump(long requestId) {
-        pending.add(new Request(requestId, state.myself.configEpoch(), state.nowMs + TIMEOUT_MS));
+        long deadlineMs = state.nowMs + TIMEOUT_MS + QuorumConfirmation.distanceMs(state);
+        pending.add(new Request(requestId, state.myself.configEpoch(), deadlineMs));
         epochBump.request();
     }
 

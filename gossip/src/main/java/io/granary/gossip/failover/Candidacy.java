@@ -19,8 +19,8 @@ final class Candidacy {
     private static final long MAX_BACKOFF_MS = 2000;
 
     /**
-     * After a competing election has superseded this one, the candidate waits this long from its vote request, plus a random jitter. The
-     * maximum jitter starts at the same value, and doubles with each consecutive superseded election.
+     * After a competing election has superseded this one, the candidate waits this long and a round trip from its vote request, plus a
+     * random jitter. The maximum jitter starts at the same value, and doubles with each consecutive superseded election.
      */
     private static final int SUPERSEDED_TIMEOUT_MS = 150;
 
@@ -92,8 +92,8 @@ final class Candidacy {
         state.failover.campaigning = true;
         slots = messages.claimsOf(primary);
         requestedMs = state.nowMs;
-        int maxJitterMs = SUPERSEDED_TIMEOUT_MS << Math.min(timesSuperseded, MAX_JITTER_DOUBLINGS);
-        supersededTimeoutMs = SUPERSEDED_TIMEOUT_MS + state.random.nextInt(maxJitterMs);
+        int timeoutMs = SUPERSEDED_TIMEOUT_MS + (int) state.voters.roundTripMs();
+        supersededTimeoutMs = timeoutMs + state.random.nextInt(timeoutMs << Math.min(timesSuperseded, MAX_JITTER_DOUBLINGS));
         nextRetryMs = state.nowMs + backoffMs;
         state.notice("Starting a failover election for epoch " + epoch + ".");
         requestVotes(state.nodes());

@@ -1,6 +1,8 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Messages;
+import io.granary.gossip.state.Node;
 
 /**
  * Counts the voters that lost their last slots so recently that their pledges may still be valid. With two such voters, a majority of the
@@ -8,25 +10,40 @@ import io.granary.gossip.state.ClusterState;
  */
 final class DepartedVoters {
     private final ClusterState state;
+    private final EarlierPledges extended;
 
     private int voters;
     private int departed;
     private long untilMs;
 
-    DepartedVoters(ClusterState state) {
+    DepartedVoters(ClusterState state, Messages messages) {
         this.state = state;
+        this.extended = new EarlierPledges(state, messages);
     }
 
     /** Called after every input. */
     void step() {
-        if (state.nowMs > untilMs) {
+        Node primary = state.myself.primary;
+        if (state.nowMs > untilMs && (primary == null || primary.behind || !extended.mayBack(primary))) {
             departed = 0;
         }
         if (state.ownerCount() < voters) {
             departed += voters - state.ownerCount();
             untilMs = Math.max(untilMs, state.nowMs + 2 * Pledges.durationMs(state));
+            extended.begin();
         }
         voters = state.ownerCount();
+    }
+
+    void tick() {
+        Node primary = state.myself.primary;
+        if (primary != null) {
+            extended.ask(primary);
+        }
+    }
+
+    EarlierPledges extendedPledges() {
+        return extended;
     }
 
     boolean mayStillBackLease() {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * votes one round trip after it learned of the failure. The others wait {@link ElectionRank#RANK_MS} for each sibling that is ahead, and
  * longer for a Redis or Valkey sibling, which has a longer delay itself. Normally the election is over by then. With slow disks it is not,
  * and a second candidate would disrupt it, so a sibling that reports that it is campaigning gets more time. A sibling that does not reply
- * within {@link #OFFSET_POLL_MS} is ranked by its last message.
+ * within {@link #OFFSET_POLL_MS} is ranked by its last message. Each of these times grows with the measured round trip.
  *
  * <p>ALL SLOTS OR NONE. The winner takes all confirmed slots of the primary. Otherwise it would share the shard with a primary that keeps
  * the rest. A voter that knows more slots than the candidate requests sends them before its vote, and the election restarts. It also
@@ -294,15 +294,22 @@ public final class Election {
     }
 
     private boolean isDue(Candidacy current) {
-        long elapsedMs = state.nowMs - current.startedMs;
-        boolean polled = current.pendingSiblings.isEmpty() || elapsedMs >= OFFSET_POLL_MS;
-        return current.isManual() || (polled && state.nowMs >= turnMs(current) && unresolved.canBeWon());
+        return current.isManual() || (hasPolled(current) && state.nowMs >= turnMs(current) && unresolved.canBeWon());
+    }
+
+    private boolean hasPolled(Candidacy current) {
+        for (Node sibling : current.pendingSiblings) {
+            if (state.nowMs - current.startedMs < OFFSET_POLL_MS + sibling.roundTrip.ms()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** When this replica may request votes. A sibling that is ahead gets the shard's turn, no matter how long the shard has waited. */
     private long turnMs(Candidacy current) {
         long siblingsMs = rank.delayMs(timesSuperseded);
-        long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * ElectionRank.RANK_MS);
+        long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * (ElectionRank.RANK_MS + rank.distanceMs()));
         long turnMs = Math.max(current.startedMs + siblingsMs, schedule.lastRequestMs() + afterOtherShardMs)
                 + schedule.delayMs(current.primary);
         if (siblingsMs == 0 && rank.hasForeignCompetitor()) {
@@ -318,7 +325,8 @@ public final class Election {
      */
     private int backoffMs(boolean superseded) {
         failedElections = Math.min(failedElections + 1, MAX_RETRY_DOUBLINGS);
-        return (superseded ? 0 : RETRY_MS) + state.random.nextInt(RETRY_JITTER_MS << failedElections);
+        int maxJitterMs = (RETRY_JITTER_MS << failedElections) + 2 * (int) state.voters.roundTripMs();
+        return (superseded ? 0 : RETRY_MS) + state.random.nextInt(maxJitterMs);
     }
 
     private void win(Candidacy won) {

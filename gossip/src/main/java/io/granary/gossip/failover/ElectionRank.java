@@ -16,6 +16,9 @@ final class ElectionRank {
 
     private static final int MAX_DOUBLINGS = 3;
 
+    /** An election takes this many round trips: three for the pledges to expire, one for the votes, and one for the announcement. */
+    private static final int CAMPAIGN_ROUND_TRIPS = 5;
+
     /**
      * The delay for each sibling that is ahead, if this replica has its data from a file or an earlier primary and has never been linked to
      * the failed primary. It gives the sibling time for several elections. For an unreachable sibling, the delay is
@@ -47,10 +50,21 @@ final class ElectionRank {
             return ahead.isFailing() ? UNREACHABLE_RANK_MS : STALE_DATA_RANK_MS;
         }
         if (ahead.lastStamp == null) {
-            return FOREIGN_RANK_MS;
+            return FOREIGN_RANK_MS + distanceMs();
         }
-        return ahead.lastStamp.campaigning() && ahead.openLink() != null
-                ? CAMPAIGNING_RANK_MS << Math.min(timesSuperseded, MAX_DOUBLINGS) : RANK_MS;
+        if (ahead.lastStamp.campaigning() && ahead.openLink() != null) {
+            return (CAMPAIGNING_RANK_MS << Math.min(timesSuperseded, MAX_DOUBLINGS)) + CAMPAIGN_ROUND_TRIPS * state.voters.roundTripMs();
+        }
+        return RANK_MS + distanceMs();
+    }
+
+    /** How much later the campaign of a distant sibling shows: it learns of the failure, polls its siblings, and replies to a poll. */
+    long distanceMs() {
+        long siblingMs = 0;
+        for (Node node : state.nodes()) {
+            siblingMs = Math.max(siblingMs, isCompetitor(node) ? node.roundTrip.ms() : 0);
+        }
+        return state.voters.roundTripMs() + 2 * siblingMs;
     }
 
     /** The number of siblings that are ahead. */

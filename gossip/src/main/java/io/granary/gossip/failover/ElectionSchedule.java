@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The shards therefore take turns, round-robin in the order of the IDs of their failed primaries. Every node receives every vote
  * request. When one shard has sent its request, the next one in the ring follows at once, so a turn takes one disk write and one message. A
  * shard that has lost its election, or whose failure was detected late, gets its turn in the next round. A shard that does not use its turn
- * delays the others by {@link #TURN_MS}. The order affects only liveness: no rule of the voters depends on it.
+ * delays the others by {@link #TURN_MS} and a round trip. The order affects only liveness: no rule of the voters depends on it.
  */
 final class ElectionSchedule {
 
@@ -70,7 +70,7 @@ final class ElectionSchedule {
                 before.add(other);
             }
         }
-        return before.size() * TURN_MS;
+        return before.isEmpty() ? 0 : before.size() * (TURN_MS + state.voters.roundTripMs());
     }
 
     private boolean awaitsElection(Node primary) {

@@ -1,9 +1,12 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.BusMessage;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.PendingPings;
 import io.granary.gossip.state.RemoteGrants;
 
 /**
@@ -21,7 +24,7 @@ public final class FailoverSafety {
 
     public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants) {
         this.unresolved = new UnresolvedElections(state, messages);
-        this.pledges = new Pledges(state, unresolved);
+        this.pledges = new Pledges(state, messages, unresolved);
         this.lease = new Lease(state, unresolved);
         this.votes = new Votes(state, messages, pledges, unresolved, lease, grants);
         this.reelection = new Reelection(state, messages, unresolved, votes);
@@ -59,6 +62,7 @@ public final class FailoverSafety {
             sender.paused = header.has(BusHeader.PAUSED);
         }
         sender.comparesOwners = header.has(BusHeader.COMPARES_OWNERS);
+        sender.extendsPledges = header.has(BusHeader.EXTENDS_PLEDGES);
         sender.abstains = header.has(BusHeader.ABSTAINS);
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.resumedServing |= sender.behind && !behind;
@@ -75,14 +79,28 @@ public final class FailoverSafety {
         lease.becameForeign(node);
     }
 
-    /** Handles the reply to a ping on this node's outbound link. */
-    public void onPong(Node node, BusHeader pong) {
-        if (pong.stamp() == null) {
-            unresolved.onPong(node, pong, node.answeredPingSentMs);
+    /** Handles a reply on this node's outbound link, to a ping that was sent at the given time or {@link PendingPings#UNKNOWN_MS}. */
+    public void onPong(Node node, BusMessage.Heartbeat pong, long pingSentMs) {
+        BusHeader header = pong.header();
+        if (header.stamp() == null) {
+            unresolved.onPong(node, header, node.answeredPingSentMs);
             lease.onForeignPong();
-        } else {
-            lease.onPong(node, pong);
+        } else if (pingSentMs != PendingPings.UNKNOWN_MS) {
+            unresolved.onPong(node, header, pingSentMs);
+            lease.onPong(node, header, pingSentMs);
+            long remainingMs = remainingPledgesMs(pong);
+            pledges.inherited().onPong(node, pingSentMs, remainingMs);
+            unresolved.pledgesOfDepartedVoters().onPong(node, pingSentMs, remainingMs);
         }
+    }
+
+    private static long remainingPledgesMs(BusMessage.Heartbeat pong) {
+        for (PingExtension extension : pong.extensions()) {
+            if (extension instanceof PingExtension.RemainingPledges(int ms)) {
+                return ms;
+            }
+        }
+        return 0;
     }
 
     /** Handles a new version of the voter list. */
@@ -93,6 +111,7 @@ public final class FailoverSafety {
 
     public void tick() {
         unresolved.tick();
+        pledges.tick();
         votes.tick();
         stepDown.tick();
     }

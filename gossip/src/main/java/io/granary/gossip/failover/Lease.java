@@ -3,6 +3,7 @@ package io.granary.gossip.failover;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.Output;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.ExtendedPledges;
 import io.granary.gossip.state.Node;
 import java.util.Map;
 import java.util.WeakHashMap;
@@ -17,6 +18,9 @@ import java.util.WeakHashMap;
  * that time from when it received the ping, and the primary from when it sent it, so the pledge expires first at the primary. The clocks
  * need to agree only on their rate. A primary that is a voter counts itself. While a majority keeps its pledges, no replica can collect a
  * majority of votes, because any two majorities intersect.
+ *
+ * <p>DISTANCE. A pledge is useless if it expires before its pong arrives, so the primary requests a longer one from a distant voter
+ * ({@link ExtendedPledges}). It keeps pinging at the usual rate, and each reply counts from the time of its own ping.
  *
  * <p>WHICH VOTERS COUNT. The pledge of a slot owner that is itself contested ({@link UnresolvedElections}) does not count. A Redis or
  * Valkey node makes no pledges. Its reply counts for one node timeout, because it takes that long to mark a node as PFAIL, and a node is
@@ -81,18 +85,18 @@ public final class Lease {
         this.unresolved = unresolved;
     }
 
-    /** Handles a voter's pong on this node's outbound link. Only the reply to the latest ping counts. */
-    void onPong(Node voter, BusHeader pong) {
-        BusHeader.Stamp stamp = pong.stamp();
-        if (stamp == null || stamp.replyTo() == 0 || stamp.replyTo() != voter.pendingPingSequence) {
+    /** Handles a voter's reply to a ping that was sent at the given time. */
+    void onPong(Node voter, BusHeader pong, long pingSentMs) {
+        int pledgeMs = pong.requireStamp().pledgeMs();
+        if (pledgeMs == 0) {
             return;
         }
-        voter.pendingPingSequence = 0;
-        unresolved.onPong(voter, pong, voter.lastPingMs);
-        if (stamp.pledgeMs() > 0) {
-            renewed = true;
-            long untilMs = voter.lastPingMs + stamp.pledgeMs() - stamp.pledgeMs() / DRIFT_DIVISOR - ROUNDING_MS;
-            pledges.put(voter, new Pledge(untilMs, unresolved.epochAsOwner(pong)));
+        renewed = true;
+        Pledge pledge = new Pledge(pingSentMs + pledgeMs - pledgeMs / DRIFT_DIVISOR - ROUNDING_MS, unresolved.epochAsOwner(pong));
+        Pledge earlier = pledges.get(voter);
+        // an earlier pledge may be longer
+        if (earlier == null || earlier.epoch != pledge.epoch || earlier.untilMs < pledge.untilMs) {
+            pledges.put(voter, pledge);
         }
     }
 
@@ -129,7 +133,7 @@ public final class Lease {
 
     private void dropPledges() {
         pledges.clear();
-        state.nodes().forEach(node -> node.pendingPingSequence = 0);
+        state.nodes().forEach(node -> node.pendingPings.clear());
     }
 
     /** Whether a replica may have replaced this primary without its consent. */

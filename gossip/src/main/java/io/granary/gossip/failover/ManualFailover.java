@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Valkey, the pause comes first here as well. Such a voter makes no pledges, and after a vote it refuses to vote about the same primary for
  * two node timeouts, even if the first election has failed.
  *
- * <p>TIMEOUTS. Each side times out five seconds after the pause was requested. The replica times out first, because it started first. The
- * pause itself may last twice as long, so that it outlasts any election that started during it. If the replica crashes, the primary resumes
- * its writes after those five seconds, as soon as it is no longer contested ({@link Reelection}).
+ * <p>TIMEOUTS. Each side times out five seconds after the pause was requested, plus one round trip on the replica and two on the primary.
+ * The replica times out first, also because it started first. The pause itself may last twice as long, so that it outlasts any election
+ * that started during it. If the replica crashes, the primary resumes its writes after its timeout, as soon as it is no longer contested
+ * ({@link Reelection}).
  *
  * <p>WITH FORCE, the replica does not contact its primary, which may be down, and starts an election at once with the data that it has.
  * Only an operator can judge which writes may be lost.
@@ -36,7 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class ManualFailover {
 
     private static final long TIMEOUT_MS = 5000;
-    private static final long PAUSE_MS = 2 * TIMEOUT_MS;
+
+    /** The votes of a forced failover also wait for the pledges to the primary, which last three round trips. */
+    private static final int ELECTION_ROUND_TRIPS = 4;
 
     private final ClusterState state;
     private final Messages messages;
@@ -92,7 +95,7 @@ public final class ManualFailover {
     /** Starts a failover that this replica coordinates with its primary, to which it has a link. */
     void begin() {
         reset();
-        deadlineMs = state.nowMs + TIMEOUT_MS;
+        deadlineMs = state.nowMs + electionTimeoutMs();
         state.notice("Manual failover user request accepted.");
         pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.isForeign());
         if (pausesFirst) {
@@ -103,9 +106,13 @@ public final class ManualFailover {
     /** Starts a failover without contacting the primary. */
     void force() {
         reset();
-        deadlineMs = state.nowMs + TIMEOUT_MS;
+        deadlineMs = state.nowMs + electionTimeoutMs();
         forced = true;
         state.notice("Forced failover user request accepted.");
+    }
+
+    private long electionTimeoutMs() {
+        return TIMEOUT_MS + ELECTION_ROUND_TRIPS * state.voters.roundTripMs();
     }
 
     /**
@@ -146,7 +153,9 @@ public final class ManualFailover {
         requestEpoch = state.currentEpoch();
         // A paused primary repeats its offset by itself. Another request would extend its pause.
         if (link != requestLink) {
-            deadlineMs = requestLink == null ? state.nowMs + TIMEOUT_MS : deadlineMs;
+            // a primary of another server or release resumes its writes after the fixed time
+            long distanceMs = link.peer().extendsPledges ? link.peer().roundTrip.ms() : 0;
+            deadlineMs = requestLink == null ? state.nowMs + TIMEOUT_MS + distanceMs : deadlineMs;
             requestLink = link;
             messages.startManualFailover(link);
         }
@@ -158,11 +167,12 @@ public final class ManualFailover {
             return;
         }
         reset();
-        deadlineMs = state.nowMs + TIMEOUT_MS;
+        long timeoutMs = TIMEOUT_MS + 2 * replica.roundTrip.ms();
+        deadlineMs = state.nowMs + timeoutMs;
         state.failover.successor = replica;
         resume = false;
         state.notice("Manual failover requested by replica " + replica + ".");
-        state.out.add(new Output.PauseWrites(PAUSE_MS));
+        state.out.add(new Output.PauseWrites(2 * timeoutMs));
     }
 
     /** Called when all running writes have finished. The replication stream ends at this offset. */

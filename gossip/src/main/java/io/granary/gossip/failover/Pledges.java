@@ -2,6 +2,8 @@ package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.ExtendedPledges;
+import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.Map;
 import java.util.Set;
@@ -9,18 +11,16 @@ import java.util.WeakHashMap;
 
 /**
  * The voter's side of the leader lease. After this node has replied to a primary's ping, it neither votes against that primary nor reports
- * a refused connection to it for {@link #durationMs}. Only a replica that waits for its primary to pause gets a vote at once. {@link Lease}
- * explains what a pledge guarantees.
+ * a refused connection to it for {@link #durationMs}, or longer if the primary requests that ({@link ExtendedPledges}). Only a replica
+ * that waits for its primary to pause gets a vote at once. {@link Lease} explains what a pledge guarantees.
  *
  * <p>A new voter does not know the pledges of its predecessor, or of its own process before a restart. It therefore grants no vote until
- * such pledges have expired.
+ * such pledges have expired: for two default durations, and then as long as {@link EarlierPledges} says.
  *
  * <p>A primary gets a pledge only when its claim in its current config epoch is on this node's disk. Otherwise a crash could make all
  * voters forget a successor that has acknowledged writes, and they would re-elect its predecessor ({@link Reelection}).
  */
 public final class Pledges {
-
-    private static final long MIN_DURATION_MS = 250;
 
     /** The duration of a pledge grows with the number of primaries, so that each sends a constant number of pings per second. */
     private static final long PER_PRIMARY_MS = 10;
@@ -38,6 +38,7 @@ public final class Pledges {
 
     private final ClusterState state;
     private final UnresolvedElections unresolved;
+    private final EarlierPledges inherited;
 
     /** When this node's pledge to each primary expires. */
     private final Map<Node, Long> expiryMs = new WeakHashMap<>();
@@ -51,16 +52,18 @@ public final class Pledges {
     private long voterSinceMs = -1;
     private boolean votesAsOwner;
 
-    public Pledges(ClusterState state, UnresolvedElections unresolved) {
+    public Pledges(ClusterState state, Messages messages, UnresolvedElections unresolved) {
         this.state = state;
         this.unresolved = unresolved;
+        this.inherited = new EarlierPledges(state, messages);
     }
 
-    /** The duration of a pledge, which depends on the number of primaries with slots. */
+    /** The default duration of a pledge, which depends on the number of primaries with slots. */
     public static long durationMs(ClusterState state) {
         int primaries = state.ownerCount();
-        long scaledMs = Math.clamp(PER_PRIMARY_MS * primaries, MIN_DURATION_MS, Math.max(DURATION_CAP_MS, MIN_PER_PRIMARY_MS * primaries));
-        return Math.min(Math.min(scaledMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
+        long capMs = Math.max(DURATION_CAP_MS, MIN_PER_PRIMARY_MS * primaries);
+        long scaledMs = Math.clamp(PER_PRIMARY_MS * primaries, ExtendedPledges.MIN_DURATION_MS, capMs);
+        return Math.min(scaledMs, state.extendedPledges.maxDurationMs());
     }
 
     /** Called after every input. */
@@ -72,6 +75,24 @@ public final class Pledges {
             voterSinceMs = -1;
         } else if (voterSinceMs < 0 || (votesAsOwner && !wasOwner)) {
             voterSinceMs = state.nowMs;
+            inherit();
+        }
+    }
+
+    /** Honors the extended pledges that other voters have given so far. A forced change of the voters gives up those of the lost ones. */
+    void inherit() {
+        if (!state.voters.list().forced()) {
+            inherited.begin();
+        }
+    }
+
+    EarlierPledges inherited() {
+        return inherited;
+    }
+
+    void tick() {
+        if (voterSinceMs >= 0) {
+            state.owners().forEach(inherited::ask);
         }
     }
 
@@ -84,6 +105,10 @@ public final class Pledges {
             return 0;
         }
         long durationMs = durationMs(state);
+        int requestedMs = ping.requireStamp().pledgeMs();
+        if (requestedMs > durationMs && state.extendedPledges.areAllowed()) {
+            durationMs = Math.min(requestedMs, state.extendedPledges.maxDurationMs());
+        }
         expiryMs.merge(primary, state.nowMs + durationMs, Math::max);
         return (int) durationMs;
     }
@@ -147,7 +172,15 @@ public final class Pledges {
 
     /** Whether this node's pledge to a node is still valid. */
     public boolean isBoundTo(Node node) {
-        return state.voters.includes(state.myself) && !node.paused && !node.behind && state.nowMs <= expiryMs.getOrDefault(node, 0L);
+        return mayUsePledges(node) && state.nowMs <= expiryMs.getOrDefault(node, 0L);
+    }
+
+    private boolean protects(Node node) {
+        return isBoundTo(node) || (mayUsePledges(node) && node.ownsSlots() && inherited.mayBack(node));
+    }
+
+    private boolean mayUsePledges(Node node) {
+        return state.voters.includes(state.myself) && !node.paused && !node.behind;
     }
 
     /**
@@ -163,11 +196,11 @@ public final class Pledges {
             return true;
         }
         Node primary = candidate.primary;
-        if (primary != null && isBoundTo(primary) && !request.awaitsPauseOf(primary.id)) {
+        if (primary != null && protects(primary) && !request.awaitsPauseOf(primary.id)) {
             return true;
         }
         for (Node node : state.nodes()) {
-            if (node != candidate && node != primary && isBoundTo(node) && node.slots().intersects(request.slots())) {
+            if (node != candidate && node != primary && protects(node) && node.slots().intersects(request.slots())) {
                 return true;
             }
         }

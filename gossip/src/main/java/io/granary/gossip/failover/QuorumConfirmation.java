@@ -53,6 +53,11 @@ public final class QuorumConfirmation {
         beginRound();
     }
 
+    /** How much longer a confirmation takes because of the distance to the voters. It may need two rounds, and wait for a third. */
+    public static long distanceMs(ClusterState state) {
+        return 3 * state.voters.roundTripMs();
+    }
+
     /** Replies from different versions of the voter list are never combined. */
     private void dropStaleReplies() {
         if (votersVersion != state.voters.list().version()) {

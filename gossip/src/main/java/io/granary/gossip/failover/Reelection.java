@@ -104,7 +104,8 @@ public final class Reelection {
             nextElectionMs = -1;
         } else if (nextElectionMs < 0) {
             // Give the replica's election time to finish. A replica that wins announces it to all nodes at once.
-            nextElectionMs = state.nowMs + 2 * Pledges.durationMs(state) + state.random.nextInt(RETRY_MS / 4);
+            long electionMs = 2 * (Pledges.durationMs(state) + state.voters.roundTripMs());
+            nextElectionMs = state.nowMs + electionMs + state.random.nextInt(RETRY_MS / 4);
         } else if (epoch != 0 && unresolved.isMajority(voters, 0) && !mayTakeFromSuccessor()) {
             win();
         } else if (state.nowMs >= nextElectionMs) {
@@ -129,7 +130,8 @@ public final class Reelection {
     }
 
     private void startElection() {
-        nextElectionMs = state.nowMs + RETRY_MS + state.random.nextInt(RETRY_MS);
+        int retryMs = RETRY_MS + 2 * (int) state.voters.roundTripMs();
+        nextElectionMs = state.nowMs + retryMs + state.random.nextInt(retryMs);
         // a new epoch would abort the election of a replica that may still win
         if (!votes.canPersist() || !unresolved.canBeWon() || !state.voters.isMajority(node -> !node.isFailing())) {
             return;

@@ -72,7 +72,7 @@ public final class UnresolvedElections {
     public UnresolvedElections(ClusterState state, Messages messages) {
         this.state = state;
         this.messages = messages;
-        this.departed = new DepartedVoters(state);
+        this.departed = new DepartedVoters(state, messages);
     }
 
     private Elections of(Node node) {
@@ -145,7 +145,7 @@ public final class UnresolvedElections {
      * few named voters, the lease may depend on that one node.
      */
     boolean isStillReportedContested() {
-        return state.voters.list().isNamed() && state.nowMs - reportedContestedMs < Pledges.durationMs(state);
+        return state.voters.list().isNamed() && state.nowMs - reportedContestedMs < Pledges.durationMs(state) + state.voters.roundTripMs();
     }
 
     private void markContested(Node node, long epoch) {
@@ -215,6 +215,11 @@ public final class UnresolvedElections {
             resolve(me);
         }
         state.contested().forEach(this::tryResolve);
+        departed.tick();
+    }
+
+    EarlierPledges pledgesOfDepartedVoters() {
+        return departed.extendedPledges();
     }
 
     /** A source without slots must still find out whether a successor has moved its keys. */

@@ -95,6 +95,11 @@ public final class Votes {
         this.grants = grants;
     }
 
+    /** Called when this node has taken over from the voters of an earlier list, whose pledges it must honor. */
+    public void inheritPledges() {
+        pledges.inherit();
+    }
+
     public void markVoteLost() {
         voteLostSinceMs = state.nowMs;
     }
@@ -358,7 +363,7 @@ public final class Votes {
             lastVotes.put(primary, new LastVote(candidate.id, nowMs, nowMs));
             return;
         }
-        long atMs = nowMs - last.atMs > COMPETITOR_COOLDOWN_MS ? nowMs : last.atMs;
+        long atMs = nowMs - last.atMs > competitorCooldownMs() ? nowMs : last.atMs;
         long sinceMs = nowMs - last.sinceMs > 2 * state.settings.nodeTimeoutMs() ? nowMs : last.sinceMs;
         lastVotes.put(primary, new LastVote(candidate.id, atMs, sinceMs));
     }
@@ -366,7 +371,7 @@ public final class Votes {
     /**
      * How long this node refuses other candidates after it has voted to replace a primary. This gives the first candidate time to win.
      * Otherwise replicas could take each other's votes forever. Redis waits for two node timeouts, and so must a Redis candidate here. A
-     * Granary candidate learns quickly whether it has won, so its competitors wait only {@link #COMPETITOR_COOLDOWN_MS}. The candidate that
+     * Granary candidate learns quickly whether it has won, so its competitors wait only {@link #competitorCooldownMs}. The candidate that
      * got the last vote may get the next one at once, but this does not extend the wait of the others. A vote for this node itself causes
      * no cooldown, because two named voters would refuse each other in turn.
      */
@@ -375,7 +380,12 @@ public final class Votes {
         if (request.stamp() == null) {
             return maxMs;
         }
-        return last.candidate.equals(candidate.id) || last.candidate.equals(state.myself.id) ? 0 : Math.min(maxMs, COMPETITOR_COOLDOWN_MS);
+        return last.candidate.equals(candidate.id) || last.candidate.equals(state.myself.id) ? 0 : Math.min(maxMs, competitorCooldownMs());
+    }
+
+    /** The votes travel to the candidate, and the news of its victory travels back. */
+    private long competitorCooldownMs() {
+        return COMPETITOR_COOLDOWN_MS + 2 * state.voters.roundTripMs();
     }
 
     /**

@@ -206,7 +206,10 @@ public final class Grants {
 
     private void replyAndKeep(Preparation kept, Output.Answer answer) {
         state.out.add(answer);
-        preparation = new Preparation(kept.step, kept.confirmation, false, -1, state.nowMs + ANNOUNCED_MS);
+        // between the announcement and the grant, the source opens a connection to the target and awaits its replies
+        Node target = state.node(kept.step.target());
+        long distanceMs = target == null ? 0 : 4 * target.roundTrip.ms();
+        preparation = new Preparation(kept.step, kept.confirmation, false, -1, state.nowMs + ANNOUNCED_MS + distanceMs);
     }
 
     private void refuse(Preparation refused, String reason) {

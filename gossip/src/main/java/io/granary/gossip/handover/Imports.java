@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.EpochBump;
+import io.granary.gossip.failover.QuorumConfirmation;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.state.ClusterState;
@@ -102,7 +103,8 @@ final class Imports {
             replyWithEpoch(requestId, imported);
         } else {
             imported.awaitsGrantUntilMs = 0;
-            pendingRequests.add(new PendingRequest(requestId, imported, state.nowMs + EPOCH_TIMEOUT_MS));
+            long deadlineMs = state.nowMs + EPOCH_TIMEOUT_MS + QuorumConfirmation.distanceMs(state);
+            pendingRequests.add(new PendingRequest(requestId, imported, deadlineMs));
             epochBump.requestAfterGrants();
         }
         return null;
@@ -138,7 +140,7 @@ final class Imports {
 
     private void replyWithEpoch(long requestId, Import imported) {
         if (imported.epochSent) {
-            imported.awaitsGrantUntilMs = state.nowMs + GRANT_TIMEOUT_MS;
+            imported.awaitsGrantUntilMs = state.nowMs + GRANT_TIMEOUT_MS + QuorumConfirmation.distanceMs(state);
         }
         imported.epochSent = true;
         state.out.afterSave(new Output.Answer(requestId, Long.toString(state.myself.configEpoch()), null));

@@ -84,7 +84,7 @@ final class Integrity {
         Link link = node.openLink();
         if (header.stamp() != null && header.stamp().replyTo() != 0) {
             target = copy;
-        } else if (link != null && node.pendingPingSequence == 0) {
+        } else if (link != null && node.pendingPings.isEmpty()) {
             messages.probe(link, false);
         }
     }

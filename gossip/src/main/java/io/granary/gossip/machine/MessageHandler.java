@@ -32,6 +32,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.PendingPings;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.gossip.voters.VoterChange;
 import java.util.ArrayList;
@@ -279,9 +280,7 @@ final class MessageHandler {
         boolean isReply = !link.inbound && heartbeat.type() == MessageType.PONG;
         boolean confirming = header.stamp() != null && header.stamp().confirmation();
         if (isReply && !confirming) {
-            onPong(sender);
-            membership.onPong(sender, header);
-            safety.onPong(sender, header);
+            onPong(sender, heartbeat);
         }
         heartbeat.gossip().forEach(safety.unresolved()::onGossip);
         election.onHeartbeat(heartbeat);
@@ -346,14 +345,21 @@ final class MessageHandler {
         }
     }
 
-    private void onPong(Node node) {
-        node.pongReceivedMs = state.nowMs;
-        if (node.pingSentMs != 0) {
-            node.answeredPingSentMs = node.pingSentMs;
-            node.pingSentMs = 0;
+    private void onPong(Node node, BusMessage.Heartbeat pong) {
+        BusHeader.Stamp stamp = pong.header().stamp();
+        // Redis and Valkey do not identify the ping
+        long pingSentMs = stamp != null ? node.pendingPings.onReply(stamp.replyTo())
+                : node.pingSentMs != 0 ? node.pingSentMs : PendingPings.UNKNOWN_MS;
+        if (pingSentMs != PendingPings.UNKNOWN_MS) {
+            node.roundTrip.onReply(pingSentMs, state.nowMs);
         }
+        node.answeredPingSentMs = Math.max(node.answeredPingSentMs, pingSentMs != PendingPings.UNKNOWN_MS ? pingSentMs : node.pingSentMs);
+        node.pingSentMs = 0;
+        node.pongReceivedMs = state.nowMs;
         links.onPong(node);
         failures.onPong(node);
+        membership.onPong(node, pong.header());
+        safety.onPong(node, pong, pingSentMs);
     }
 
     private void updateRole(Node sender, BusHeader header) {

@@ -5,6 +5,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverCommands;
+import io.granary.gossip.failover.QuorumConfirmation;
 import io.granary.gossip.insync.InSyncSets;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
@@ -87,7 +88,7 @@ final class OperatorCommands {
     void onRequest(long requestId, OperatorRequest request) {
         OperatorRequest effective = request instanceof OperatorRequest.Rehearse dryRun ? dryRun.request() : request;
         if (effective instanceof OperatorRequest.SetSlot set && moves.needsMajority(set)) {
-            claims.add(new Claim(requestId, request, set, state.nowMs + MAJORITY_TIMEOUT_MS));
+            claims.add(new Claim(requestId, request, set, state.nowMs + MAJORITY_TIMEOUT_MS + QuorumConfirmation.distanceMs(state)));
         } else {
             answer(requestId, request, attempt(request));
         }

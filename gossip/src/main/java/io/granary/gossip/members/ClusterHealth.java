@@ -92,7 +92,8 @@ public final class ClusterHealth {
         } else if (state.voters.isMajority(node -> node == state.myself || node.answeredPingSentMs >= unconfirmedSinceMs)) {
             majoritySinceMs = majoritySinceMs < 0 ? state.nowMs : majoritySinceMs;
             // named voters run Granary, which sends its UPDATE before its pong
-            if (state.ownerCount() == 1 || state.voters.list().isNamed() || state.nowMs - majoritySinceMs >= OBJECTIONS_MS) {
+            if (state.ownerCount() == 1 || state.voters.list().isNamed()
+                    || state.nowMs - majoritySinceMs >= OBJECTIONS_MS + state.voters.roundTripMs()) {
                 unconfirmedSinceMs = -1;
             }
         }

@@ -18,6 +18,7 @@ import io.granary.gossip.state.Node;
  *     traffic, so these pings rarely carry gossip there, and go to only slightly more than a majority. While no client writes and the
  *     cluster does not change, the primary does not renew its lease.
  * <li>A named voter pings each primary that has stopped renewing its lease, so that it detects a failure early.
+ * <li>A voter or a node of this shard, if its round trip seems to have changed.
  * </ol>
  */
 public final class PingScheduler {
@@ -131,6 +132,7 @@ public final class PingScheduler {
 
     private boolean isDue(Node node) {
         return state.nowMs - node.pongReceivedMs > state.settings.nodeTimeoutMs() / 2
+                || (node.roundTrip.isUncertain() && (state.voters.includes(node) || node.shard().equals(state.myself.shard())))
                 || (node.renewsLease && node.lastPingMs <= node.pingReceivedMs
                         && state.nowMs - node.pingReceivedMs > Pledges.durationMs(state));
     }
@@ -149,7 +151,7 @@ public final class PingScheduler {
             Node node = state.nodes().get((first + i) % count);
             Link link = node.openLink();
             if (link != null && state.voters.includes(node) && !node.isFailing()) {
-                left -= node.pendingPingSequence != 0 && state.nowMs - node.lastPingMs > pledgeMs ? 0 : 1;
+                left -= !node.pendingPings.isEmpty() && state.nowMs - node.lastPingMs > pledgeMs ? 0 : 1;
                 requestPledge(link, node, pledgeMs, size);
             }
         }
@@ -157,14 +159,14 @@ public final class PingScheduler {
 
     /**
      * Requests a new pledge from a voter if one is due. The reply of a Redis or Valkey voter counts for a node timeout, so it is pinged
-     * less often. If a reply is late, the request is repeated.
+     * less often. If a reply is late, the request is repeated, so a distant voter has several in flight.
      */
     private void requestPledge(Link link, Node node, long pledgeMs, int size) {
         if (node.lastStamp == null) {
             if (canBePinged(node) && state.nowMs - node.answeredPingSentMs > state.settings.nodeTimeoutMs() / 3) {
                 messages.ping(link);
             }
-        } else if (state.nowMs - node.lastPingMs >= (node.pendingPingSequence == 0 ? pledgeMs / 3 : pledgeMs)) {
+        } else if (state.nowMs - node.lastPingMs >= (node.pendingPings.isEmpty() ? pledgeMs / 3 : pledgeMs)) {
             boolean gossip = size <= SMALL_CLUSTER || state.nowMs - node.gossipedMs > state.settings.nodeTimeoutMs() / 2;
             messages.probe(link, gossip);
         }

@@ -58,7 +58,7 @@ public final class VoterProbe {
 
     private boolean isOverdue(Node node) {
         return node.ownsSlots() && !node.isFailing() && node.openLink() != null && node.pingSentMs != 0
-                && state.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs) > OVERDUE_MS;
+                && state.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs) > OVERDUE_MS + node.roundTrip.ms();
     }
 
     /** The links to the voters that have replied to their last ping. */

@@ -34,6 +34,7 @@ public final class ClusterState {
     public final RecoveryState data;
     public final Voters voters;
     public final KnownRecords records = new KnownRecords(this);
+    public final ExtendedPledges extendedPledges = new ExtendedPledges(this);
     public final OwnFailover failover = new OwnFailover();
     public final OwnHandOver handOver = new OwnHandOver();
     public final OpenSlots open = new OpenSlots();

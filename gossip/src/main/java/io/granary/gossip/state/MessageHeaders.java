@@ -69,7 +69,7 @@ final class MessageHeaders {
                         | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECOVERING)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
                         | BusHeader.COUNTS_NAMED_VOTERS | (me.witness ? BusHeader.WITNESS : 0)
-                        | BusHeader.KEEPS_RECORDS | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
+                        | BusHeader.KEEPS_RECORDS | BusHeader.EXTENDS_PLEDGES | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
     }
 

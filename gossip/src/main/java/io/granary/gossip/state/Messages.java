@@ -86,8 +86,11 @@ public final class Messages {
 
     private void sendPing(Link link, boolean gossips) {
         Node node = link.peer();
-        heartbeat(link, MessageType.PING, headers.next(), gossips, knownOwners.ofPing(node, false));
-        node.pendingPingSequence = headers.sequence();
+        BusHeader header = headers.next();
+        int pledgeMs = state.extendedPledges.request(node);
+        heartbeat(link, MessageType.PING, pledgeMs == 0 ? header : header.with(headers.stamp(0, pledgeMs)), gossips,
+                knownOwners.ofPing(node, false));
+        node.pendingPings.add(headers.sequence(), state.nowMs, state.extendedPledges.maxDurationMs());
         node.lastPingMs = state.nowMs;
         node.gossipedMs = gossips ? state.nowMs : node.gossipedMs;
     }
@@ -148,7 +151,12 @@ public final class Messages {
         boolean gossips = ping.header().stamp() == null
                 || ping.describesSender()
                 || ping.gossip().stream().anyMatch(entry -> entry.contestedEpoch() == 0);
-        heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofReply(ping, false));
+        List<PingExtension> included = knownOwners.ofReply(ping, false);
+        int remainingMs = state.extendedPledges.remainingMs();
+        if (remainingMs > 0 && ping.header().has(BusHeader.EXTENDS_PLEDGES)) {
+            included = Stream.concat(included.stream(), Stream.of(new PingExtension.RemainingPledges(remainingMs))).toList();
+        }
+        heartbeat(link, MessageType.PONG, header, gossips, included);
     }
 
     private boolean isAloneInFile() {

@@ -84,9 +84,10 @@ public final class Node {
     /** Whether the node is a primary that has recently renewed its lease with this named voter without a gap. */
     public boolean renewsLease;
 
-    /** The sequence number of the last ping to the node, or 0 if the node has replied to it. {@code lastPingMs} is when it was sent. */
-    public long pendingPingSequence;
+    public final PendingPings pendingPings = new PendingPings();
+    public final RoundTrip roundTrip = new RoundTrip();
 
+    /** When this node sent the last ping to the node. */
     public long lastPingMs;
 
     /** Whether the node has reported that it is a primary that has lost data. */
@@ -101,6 +102,9 @@ public final class Node {
 
     /** Whether its last message had {@link BusHeader#COMPARES_OWNERS}. */
     public boolean comparesOwners;
+    /** Whether its last message had {@link BusHeader#EXTENDS_PLEDGES}. */
+    public boolean extendsPledges;
+
     /** Whether its last message had {@link BusHeader#COUNTS_NAMED_VOTERS}. */
     public boolean countsNamedVoters;
 
@@ -204,7 +208,7 @@ public final class Node {
         readsExtensions = false;
         eventInterest = "";
         sharedVersion = "";
-        pendingPingSequence = 0;
+        pendingPings.clear();
     }
 
     /** Whether this process has received a message from the node, and it runs Redis or Valkey. */

@@ -82,6 +82,17 @@ public final class Voters {
         return owners == table.owners() ? electorates() : Electorate.allOf(list, owners, table::find);
     }
 
+    /** The longest round trip to a voter that is not failing. Timeouts that wait for the voters grow with it. */
+    public long roundTripMs() {
+        long longestMs = 0;
+        for (Electorate<Node> each : electorates()) {
+            for (Node voter : each.members()) {
+                longestMs = Math.max(longestMs, voter.isFailing() ? 0 : voter.roundTrip.ms());
+            }
+        }
+        return longestMs;
+    }
+
     /** The minimum number of voters that a decision needs. */
     public int quorum() {
         return Math.max(electorates().getFirst().quorum(), electorates().getLast().quorum());

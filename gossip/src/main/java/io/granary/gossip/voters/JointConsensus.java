@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * <p>RULE. Each new voter fetches the claims, contested nodes, grants and current epoch from a majority of the old list. The old voters
  * store the joint version before they reply, so they contribute to no decision of the old version afterwards. The new voter stores this
  * state, waits for their pledges to expire, and reports that it is ready. The change is complete when a majority of the new voters is
- * ready, because every new majority then includes one of them.
+ * ready, because every new majority then includes one of them. An extended pledge delays only the votes against its holder.
  *
  * <p>After a forced change, a new voter fetches the state from all running members. Decisions that only the lost nodes knew are lost.
  */
@@ -118,6 +118,7 @@ final class JointConsensus {
             state.beginNextEpoch();
             storedFrom = state.out.saveAll();
             readyMs = state.nowMs + 2 * Pledges.durationMs(state);
+            votes.inheritPledges();
         } else if (stateReceived.pollRetry()) {
             messages.send(awaited(), new VoterMessage(Kind.LEARN));
         }

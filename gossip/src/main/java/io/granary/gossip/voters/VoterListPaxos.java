@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VoterListPaxos {
 
-    /** A node that sees a higher ballot backs off for this time, plus a random jitter of at most the same length. */
+    /** A node that sees a higher ballot backs off for this time and two round trips, plus a random jitter of at most the same length. */
     private static final int BACKOFF_MS = 1000;
 
     /** One phase of this node's proposal. Its own acknowledgement counts once the save {@code storedFrom} is on disk. */
@@ -137,7 +137,8 @@ final class VoterListPaxos {
         if (ballot.isAbove(promised)) {
             promised = ballot;
             round = null;
-            notBeforeMs = state.nowMs + BACKOFF_MS + state.random.nextInt(BACKOFF_MS);
+            int backoffMs = BACKOFF_MS + 2 * (int) state.voters.roundTripMs();
+            notBeforeMs = state.nowMs + backoffMs + state.random.nextInt(backoffMs);
             state.changedDurably();
         }
     }

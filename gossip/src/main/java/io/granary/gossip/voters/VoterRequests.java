@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class VoterRequests {
 
     static final long TIMEOUT_MS = 10_000;
+
+    /** A change takes about this many round trips, which extend the timeout. */
+    private static final int ROUND_TRIPS = 6;
+
     private static final String TRY_AGAIN = ", please " + Output.Answer.TRY_AGAIN;
     private static final String CONCURRENT_CHANGE = "Another change of the voters came first" + TRY_AGAIN;
 
@@ -58,7 +62,8 @@ final class VoterRequests {
             refuse(requestId, refusal);
             return null;
         }
-        pending.add(new Request(requestId, voters, state.voters.list().version(), state.nowMs + TIMEOUT_MS));
+        long deadlineMs = state.nowMs + TIMEOUT_MS + ROUND_TRIPS * state.voters.roundTripMs();
+        pending.add(new Request(requestId, voters, state.voters.list().version(), deadlineMs));
         return voters;
     }
 

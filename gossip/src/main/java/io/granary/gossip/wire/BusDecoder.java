@@ -143,7 +143,9 @@ public final class BusDecoder {
     private static int messageFlags(ByteBuffer in) {
         boolean stamped = unsigned(in, BusLayout.STAMP_AT) == BusLayout.STAMP_MARK;
         int ofStamp = stamped ? in.get(BusLayout.STAMP_FLAGS_AT) : 0;
+        int version = stamped ? Byte.toUnsignedInt(in.get(BusLayout.STAMP_VERSION_AT)) : 0;
         return in.get(BusLayout.MESSAGE_FLAGS_AT) & 0xff
+                | (version >= BusLayout.STAMP_VERSION_EXTENDING_PLEDGES ? BusHeader.EXTENDS_PLEDGES : 0)
                 | (stamped ? BusHeader.KEEPS_RECORDS : 0)
                 | (unsigned(in, BusLayout.OWN_FLAGS_AT) & BusLayout.OWN_FLAGS_MASK) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT
                 | (ofStamp & BusLayout.STAMP_MESSAGE_FLAGS_MASK) << BusLayout.STAMP_MESSAGE_FLAGS_SHIFT;
@@ -255,6 +257,10 @@ public final class BusDecoder {
             case BusLayout.CLIENT_PORT, BusLayout.CLIENT_TLS_PORT -> {
                 atLeast(Short.BYTES, from, to);
                 return new PingExtension.ClientPort(type == BusLayout.CLIENT_TLS_PORT, unsigned(in, from));
+            }
+            case BusLayout.REMAINING_PLEDGES -> {
+                atLeast(Short.BYTES, from, to);
+                return new PingExtension.RemainingPledges(unsigned(in, from));
             }
             case BusLayout.FORGOTTEN_NODE -> {
                 atLeast(BusLayout.FORGOTTEN_NODE_BYTES, from, to);

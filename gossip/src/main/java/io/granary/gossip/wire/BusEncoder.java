@@ -79,7 +79,7 @@ public final class BusEncoder {
             case PingExtension.Zone zone -> zone.name().length() + 1;
             case PingExtension.Priority _ -> Integer.BYTES;
             case PingExtension.ClientIp told -> told.ip().length() + 1;
-            case PingExtension.ClientPort _ -> Short.BYTES;
+            case PingExtension.ClientPort _, PingExtension.RemainingPledges _ -> Short.BYTES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
             case PingExtension.VotingShards _ -> Long.BYTES;
@@ -141,7 +141,8 @@ public final class BusEncoder {
         out.putLong(BusLayout.SEQUENCE_AT, stamp.sequence());
         out.putLong(BusLayout.ANSWERED_AT, stamp.replyTo());
         putShort(out, BusLayout.PLEDGE_AT, stamp.pledgeMs());
-        out.put(BusLayout.STAMP_VERSION_AT, (byte) BusLayout.STAMP_VERSION);
+        int version = (messageFlags & BusHeader.EXTENDS_PLEDGES) != 0 ? BusLayout.STAMP_VERSION_EXTENDING_PLEDGES : BusLayout.STAMP_VERSION;
+        out.put(BusLayout.STAMP_VERSION_AT, (byte) version);
         out.put(BusLayout.STAMP_FLAGS_AT, (byte) ((stamp.behind() ? BusLayout.STAMP_BEHIND : 0)
                 | messageFlags >> BusLayout.STAMP_MESSAGE_FLAGS_SHIFT & BusLayout.STAMP_MESSAGE_FLAGS_MASK
                 | (stamp.campaigning() ? BusLayout.STAMP_STANDING : 0)
@@ -173,6 +174,7 @@ public final class BusEncoder {
                 case PingExtension.Priority told -> out.putInt(told.value());
                 case PingExtension.ClientIp told -> putText(out, told.ip());
                 case PingExtension.ClientPort told -> out.putShort((short) told.port());
+                case PingExtension.RemainingPledges(int ms) -> out.putShort((short) ms);
                 case PingExtension.ForgottenNode forgotten -> {
                     putText(out, forgotten.id().hex());
                     out.putLong(forgotten.ttlS());
@@ -239,6 +241,7 @@ public final class BusEncoder {
             case PingExtension.Priority _ -> BusLayout.PRIORITY;
             case PingExtension.ClientIp told -> told.ipv6() ? BusLayout.CLIENT_IPV6 : BusLayout.CLIENT_IPV4;
             case PingExtension.ClientPort told -> told.tls() ? BusLayout.CLIENT_TLS_PORT : BusLayout.CLIENT_PORT;
+            case PingExtension.RemainingPledges _ -> BusLayout.REMAINING_PLEDGES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
             case PingExtension.VotingShards _ -> BusLayout.VOTING_SHARDS;

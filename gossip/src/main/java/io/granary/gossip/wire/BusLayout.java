@@ -66,6 +66,9 @@ final class BusLayout {
 
     static final int STAMP_VERSION = 3;
 
+    /** This version and each later one stand for a further message flag: the sender extends pledges. */
+    static final int STAMP_VERSION_EXTENDING_PLEDGES = 4;
+
     static final int STAMP_BEHIND = 1;
 
     static final int STAMP_STANDING = 2;
@@ -119,6 +122,9 @@ final class BusLayout {
 
     /** The extension contains {@code replica-priority} in four bytes. */
     static final int PRIORITY = 0x4790;
+
+    /** The extension contains a time in milliseconds in two bytes. */
+    static final int REMAINING_PLEDGES = 0x4798;
 
     /** "Gs". The extension contains the length of the text, and the text. */
     static final int EVENT_INTEREST = 0x4773;

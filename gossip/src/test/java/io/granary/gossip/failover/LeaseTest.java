@@ -11,11 +11,13 @@ import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,7 +156,17 @@ final class LeaseTest {
     }
 
     @Test
-    void anAnswerToAnotherPingThanTheLastIsWorthNothing() {
+    void aLateAnswerCountsFromItsOwnPing() {
+        long asked = asks(one);
+        long askedMs = subject.nowMs;
+        asks(one);
+        stamp(one, asked, 800);
+        one.pong();
+        assertEquals(List.of(askedMs + 800 - 800 / 16 - 2), ends());
+    }
+
+    @Test
+    void anAnswerToNoPendingPingIsWorthNothing() {
         long asked = asks(one);
         subject.outputs.clear();
         answer(one, asked - 1);
@@ -207,7 +219,7 @@ final class LeaseTest {
         candidate.currentEpoch = epoch;
         stamp(candidate, 0, 0);
         candidate.stamp = agreed ? candidate.stamp.asConfirmation() : candidate.stamp;
-        candidate.messageFlags = BusHeader.FORCE_ACK;
+        candidate.messageFlags |= BusHeader.FORCE_ACK;
         candidate.send(candidate.link, new BusMessage.FailoverAuthRequest(candidate.header()));
     }
 
@@ -218,11 +230,90 @@ final class LeaseTest {
     @Test
     void aNewVoterDoesNotVoteForTheLengthOfTwoPledges() {
         // an earlier process of this node may have made pledges, which end later than those of this process
+        long sinceMs = subject.nowMs - 100;
+        answer(one, asks(one));
         requestInEpoch(9);
-        subject.pass(300);
+        subject.pass(sinceMs + 2 * PLEDGE_MS - subject.nowMs);
         assertEquals(0, votes());
-        subject.pass(300);
+        subject.pass(100);
         assertEquals(1, votes());
+    }
+
+    @Test
+    void aNewVoterWaitsAsLongAsThePrimaryHasRequestedPledges() {
+        stamp(one, asks(one), 0);
+        one.heartbeat(one.ourLink, MessageType.PONG, List.of(), List.of(new PingExtension.RemainingPledges(450)));
+        requestInEpoch(9);
+        subject.pass(400);
+        assertEquals(0, votes());
+        subject.pass(100);
+        assertEquals(1, votes());
+    }
+
+    @Test
+    void aNewVoterWaitsForANodeTimeoutIfThePrimaryDoesNotReply() {
+        requestInEpoch(9);
+        subject.pass(800);
+        assertEquals(0, votes());
+        subject.pass(100);
+        assertEquals(1, votes());
+    }
+
+    /** The peers run release 0.7.0 unless a test calls this. */
+    private void upgrade(Peer... peers) {
+        for (Peer peer : peers) {
+            peer.messageFlags = BusHeader.EXTENDS_PLEDGES;
+            ping(peer);
+        }
+    }
+
+    /** As {@link #ping}, with a request for a longer pledge. */
+    private int ping(Peer peer, int requestedMs) {
+        subject.outputs.clear();
+        stamp(peer, 0, requestedMs);
+        peer.ping();
+        return pledged(peer);
+    }
+
+    @Test
+    void aVoterGrantsTheRequestedDurationUpToTheNodeTimeoutAndKeepsIt() {
+        upgrade(one, two, replica);
+        subject.pass(1000);
+        assertEquals(1000, ping(two, 5000));
+        assertEquals(700, ping(one, 700));
+        assertEquals(PLEDGE_MS, ping(one));
+        requestInEpoch(9);
+        subject.pass(700);
+        assertEquals(0, votes());
+        subject.pass(100);
+        assertEquals(1, votes());
+    }
+
+    /** Lets a voter reply to the next ping after a delay. Returns the duration that this ping has requested. */
+    private int answerLate(Peer voter, long delayMs) {
+        long asked = asks(voter);
+        int requestedMs = subject.sent(BusMessage.Heartbeat.class).stream().map(sent -> sent.header().stamp())
+                .filter(stamp -> stamp.sequence() == asked).findFirst().orElseThrow().pledgeMs();
+        subject.nowMs += delayMs;
+        answer(voter, asked);
+        return requestedMs;
+    }
+
+    @Test
+    void aPrimaryRequestsALongerPledgeAfterTwoSlowPongsButNotAfterOne() {
+        upgrade(one, two, replica);
+        assertEquals(List.of(0, 0, 0, 0, 0, 700), Stream.of(200, 0, 0, 200, 200, 200).map(delayMs -> answerLate(one, delayMs)).toList());
+    }
+
+    /** As a new voter, that node would wait only for pledges of the default duration. */
+    @Test
+    void noPledgeIsExtendedWhileAMemberRunsThePreviousRelease() {
+        upgrade(one, two);
+        assertEquals(PLEDGE_MS, ping(one, 700));
+        assertEquals(List.of(0, 0, 0), Stream.of(200, 200, 200).map(delayMs -> answerLate(one, delayMs)).toList());
+        upgrade(replica);
+        assertEquals(700, ping(one, 700));
+        assertEquals(700, answerLate(one, 200));
     }
 
     @Test

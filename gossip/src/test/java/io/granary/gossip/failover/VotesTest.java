@@ -113,7 +113,8 @@ final class VotesTest {
         request(9);
         NodesFile.Load stored = NodesFile.load(subject.lastSave().text().getBytes(StandardCharsets.UTF_8), null);
         Subject restarted = Subject.restored(((NodesFile.Loaded) stored).file(), null);
-        restarted.pass(600);
+        // the failed primary cannot say how long its pledges last
+        restarted.pass(1100);
         Peer rival = new Peer(restarted, 'd');
         rival.primary = failed.id;
         rival.slots = failed.slots;

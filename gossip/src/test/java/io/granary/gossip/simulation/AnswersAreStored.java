@@ -45,7 +45,7 @@ final class AnswersAreStored implements Invariant {
             require(node, "a vote", file -> file.lastVoteEpoch() >= epoch);
         } else if (message instanceof BusMessage.FailoverAuthRequest) {
             require(node, "a request for votes", file -> file.currentEpoch() >= epoch);
-        } else if (stamp.pledgeMs() > 0 || stamp.confirmation()) {
+        } else if ((stamp.replyTo() != 0 && stamp.pledgeMs() > 0) || stamp.confirmation()) {
             BusHeader ping = lastPings.get(new Question(node, link, stamp.confirmation()));
             if (ping != null && ping.requireStamp().sequence() == stamp.replyTo()
                     && checked.add(new Claim(node, ping.sender(), ping.configEpoch()))) {

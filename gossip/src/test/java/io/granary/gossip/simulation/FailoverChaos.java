@@ -51,6 +51,16 @@ final class FailoverChaos implements Invariant {
         });
     }
 
+    /** Gives each direction between two nodes its own distance, of up to this round trip. Some nodes are near each other. */
+    void scatter(long roundTripMs) {
+        boolean even = random.nextBoolean();
+        for (SimulatedNode from : simulation.nodes()) {
+            for (SimulatedNode to : simulation.nodes()) {
+                simulation.network().distance(from, to, even ? roundTripMs / 2 : random.nextInt(3) * roundTripMs / 4);
+            }
+        }
+    }
+
     /** Injects or ends one fault, and lets some time pass. */
     void step() {
         SimulatedNode node = mishaps.any();

@@ -3,6 +3,8 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.tier.Seeds;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,6 +21,8 @@ final class LeaseSimulationTest {
     private static final int SEEDS_OF_A_BUILD = 8;
     private static final int SEEDS_IN_SOAK = 360;
     private static final int SEEDS_OF_MOVING_NODES = 6;
+    private static final int SEEDS_AT_A_DISTANCE = 6;
+    private static final long DISTANT_NODE_TIMEOUT_MS = 4000;
 
     static LongStream seeds() {
         return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
@@ -42,6 +46,31 @@ final class LeaseSimulationTest {
         mistreat(seed, true);
     }
 
+    static LongStream seedsAtADistance() {
+        return Seeds.ofSimulation(SEEDS_AT_A_DISTANCE, SEEDS_IN_SOAK);
+    }
+
+    /** The distances change during the faults, and remain after them. The longest round trip is 40 % of the node timeout. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seedsAtADistance")
+    @Tag("system")
+    void clientsAreToldTheTruthAtAnyDistance(long seed) {
+        Simulation simulation = new Simulation(seed);
+        RandomGenerator random = simulation.random();
+        long roundTripMs = new long[] {300, 1000, DISTANT_NODE_TIMEOUT_MS * 2 / 5}[random.nextInt(3)];
+        NoAcknowledgedWriteLost promise = form(simulation, () -> DISTANT_NODE_TIMEOUT_MS);
+        FailoverChaos chaos = new FailoverChaos(simulation, DISTANT_NODE_TIMEOUT_MS);
+        chaos.scatter(roundTripMs);
+        for (int steps = 10 + random.nextInt(20); steps > 0; steps--) {
+            if (random.nextInt(6) == 0) {
+                chaos.scatter(random.nextBoolean() ? roundTripMs : 0);
+            }
+            chaos.step();
+        }
+        chaos.scatter(roundTripMs);
+        mend(simulation, chaos, promise);
+    }
+
     @Test
     @Tag("system")
     void aSeedRepeatsItself() {
@@ -57,20 +86,8 @@ final class LeaseSimulationTest {
 
     private static Simulation mistreat(long seed, boolean moving) {
         Simulation simulation = new Simulation(seed);
-        int primaries = Voting.shards(simulation, 3 + 2 * simulation.random().nextInt(2));
-        int replicas = 1 + simulation.random().nextInt(2);
-        long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
-        simulation.start(primaries * (1 + replicas), nodeTimeoutMs);
-        for (SimulatedNode node : simulation.nodes()) {
-            node.clockRate(0.99 + simulation.random().nextDouble(0.02));
-        }
-        simulation.formShards(primaries);
-        Voting.begin(simulation);
-        NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), primaries);
-        simulation.add(promise);
-        Clients clients = new Clients(simulation, promise);
-        clients.start();
-        FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
+        NoAcknowledgedWriteLost promise = form(simulation, () -> 500L << simulation.random().nextInt(3));
+        FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs(simulation));
         if (moving) {
             chaos.moveNodes();
         }
@@ -79,12 +96,35 @@ final class LeaseSimulationTest {
         for (int i = 0; i < steps; i++) {
             chaos.step();
         }
-        chaos.mend();
-        simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
-        boolean served = simulation.runUntil(() -> allServed(simulation, promise), 10_000);
-        assertThat(served).as("seed " + seed + ": every slot is served again").isTrue();
-        clients.stop();
+        mend(simulation, chaos, promise);
         return simulation;
+    }
+
+    /** Forms a cluster, and starts its clients. */
+    private static NoAcknowledgedWriteLost form(Simulation simulation, LongSupplier nodeTimeoutMs) {
+        int primaries = Voting.shards(simulation, 3 + 2 * simulation.random().nextInt(2));
+        int replicas = 1 + simulation.random().nextInt(2);
+        simulation.start(primaries * (1 + replicas), nodeTimeoutMs.getAsLong());
+        for (SimulatedNode node : simulation.nodes()) {
+            node.clockRate(0.99 + simulation.random().nextDouble(0.02));
+        }
+        simulation.formShards(primaries);
+        Voting.begin(simulation);
+        NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), primaries);
+        simulation.add(promise);
+        new Clients(simulation, promise).start();
+        return promise;
+    }
+
+    private static long nodeTimeoutMs(Simulation simulation) {
+        return simulation.node(1).settings().nodeTimeoutMs();
+    }
+
+    private static void mend(Simulation simulation, FailoverChaos chaos, NoAcknowledgedWriteLost promise) {
+        chaos.mend();
+        simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs(simulation));
+        boolean served = simulation.runUntil(() -> allServed(simulation, promise), 10_000);
+        assertThat(served).as("seed " + simulation.seed() + ": every slot is served again").isTrue();
     }
 
     private static boolean allServed(Simulation simulation, NoAcknowledgedWriteLost promise) {

@@ -61,6 +61,7 @@ final class SimulatedNetwork {
     private final Map<Station, Map<Long, End>> ends = new HashMap<>();
     private final Set<Wire> cut = new HashSet<>();
     private final Set<Wire> rejected = new HashSet<>();
+    private final Map<Wire, Long> distancesMs = new HashMap<>();
     private Faults faults = Faults.NONE;
     private Predicate<BusMessage> lost = _ -> false;
     private boolean encoding = true;
@@ -93,6 +94,11 @@ final class SimulatedNetwork {
 
     void faults(Faults newFaults) {
         faults = newFaults;
+    }
+
+    /** From now on, everything that one node sends to the other takes this much longer. */
+    void distance(Station from, Station to, long oneWayMs) {
+        distancesMs.put(new Wire(from, to), oneWayMs);
     }
 
     /** From now on, these messages do not arrive. */
@@ -149,19 +155,23 @@ final class SimulatedNetwork {
         return !cut.isEmpty() && cut.contains(new Wire(from, to));
     }
 
-    private long delay() {
-        return 1 + random.nextLong(faults.delayMsMax());
+    private long delay(Station from, Station to) {
+        return 1 + random.nextLong(faults.delayMsMax()) + distanceMs(from, to);
+    }
+
+    private long distanceMs(Station from, Station to) {
+        return distancesMs.isEmpty() ? 0 : distancesMs.getOrDefault(new Wire(from, to), 0L);
     }
 
     void connect(Station from, long link, String host, int busPort) {
         Station to = nodes.get(host + ":" + busPort);
         End near = new End(from, link);
         if (rejected.contains(new Wire(from, to))) {
-            timeline.in(delay(), () -> tell(near, new Input.LinkDown(link, true)));
+            timeline.in(delay(from, to), () -> tell(near, new Input.LinkDown(link, true)));
         } else if (to == null || isCut(from, to) || isCut(to, from) || to.isUnreachable()) {
             timeline.in(CONNECT_TIMEOUT_MS, () -> tell(near, new Input.LinkDown(link, false)));
         } else {
-            timeline.in(delay(), () -> {
+            timeline.in(delay(from, to) + distanceMs(to, from), () -> {
                 if (near.incarnation == from.incarnation()) {
                     arrive(near, to);
                 }
@@ -202,7 +212,7 @@ final class SimulatedNetwork {
     }
 
     private void carry(End far, Supplier<BusMessage> content) {
-        long arrivalMs = timeline.nowMs() + delay();
+        long arrivalMs = timeline.nowMs() + delay(far.other.node, far.node);
         if (random.nextInt(1000) >= faults.reordered()) {
             arrivalMs = Math.max(arrivalMs, far.lastArrivalMs);
             far.lastArrivalMs = arrivalMs;
@@ -243,7 +253,7 @@ final class SimulatedNetwork {
 
     /** The other end has closed the connection. This end learns of it after all earlier messages, unless the network is cut. */
     private void hangUp(End far) {
-        long arrivalMs = Math.max(timeline.nowMs() + delay(), far.lastArrivalMs);
+        long arrivalMs = Math.max(timeline.nowMs() + delay(far.other.node, far.node), far.lastArrivalMs);
         timeline.in(arrivalMs - timeline.nowMs(), () -> {
             if (!isCut(far.other.node, far.node)) {
                 end(far);

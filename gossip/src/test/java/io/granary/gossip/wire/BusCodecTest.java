@@ -153,6 +153,13 @@ final class BusCodecTest {
     }
 
     @Test
+    void theRemainingTimeOfPledgesArrives() {
+        BusMessage pong = new BusMessage.Heartbeat(
+                MessageType.PONG, header(), List.of(), List.of(new PingExtension.RemainingPledges(BusHeader.Stamp.PLEDGE_LIMIT_MS)));
+        assertEquals(pong, message(BusEncoder.encode(pong)));
+    }
+
+    @Test
     void theAddressesForClientsArrive() {
         BusMessage.Heartbeat usual = heartbeat();
         BusMessage sent = new BusMessage.Heartbeat(usual.type(), usual.header(), List.of(),
@@ -246,7 +253,7 @@ final class BusCodecTest {
     private static BusHeader header() {
         return new BusHeader(
                 ONE, 12, 7, 4711, SlotSet.of(0, 5, 16383), TWO, "10.0.0.1", 7000, 7001, 17000, 2 | 16, true,
-                BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.KEEPS_RECORDS,
+                BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.KEEPS_RECORDS | BusHeader.EXTENDS_PLEDGES,
                 new BusHeader.Stamp(-3, 99, Long.MAX_VALUE, 0xffff, true, false, true, 3));
     }
 

@@ -99,7 +99,7 @@ final class GossipWatch {
 
         private void received(BusMessage message, long nowMs) {
             BusHeader header = message.header();
-            if (header.stamp() != null && header.stamp().pledgeMs() > 0) {
+            if (header.stamp() != null && header.stamp().replyTo() != 0 && header.stamp().pledgeMs() > 0) {
                 pledgedMs.merge(header.sender(), nowMs + header.stamp().pledgeMs(), Math::max);
             }
             if (header.has(BusHeader.PAUSED)) {
