@@ -8,15 +8,18 @@ public final class ClusterInfoText {
 
     private ClusterInfoText() {}
 
-    /** @param linksOverLimit how many links were closed because too much waited to be sent on them */
-    public static String render(ClusterView view, long linksOverLimit) {
+    /**
+     * @param downReason why the node refuses requests; empty if it serves them
+     * @param linksOverLimit how many links were closed because too much waited to be sent on them
+     */
+    public static String render(ClusterView view, String downReason, long linksOverLimit) {
         StringBuilder text = new StringBuilder();
-        fields(view, linksOverLimit).forEach((name, value) -> text.append(name).append(':').append(value).append("\r\n"));
+        fields(view, downReason, linksOverLimit).forEach((name, value) -> text.append(name).append(':').append(value).append("\r\n"));
         return text.toString();
     }
 
     /** What the text says, field by field in its order. */
-    public static Map<String, String> fields(ClusterView view, long linksOverLimit) {
+    public static Map<String, String> fields(ClusterView view, String downReason, long linksOverLimit) {
         int assigned = 0;
         int suspected = 0;
         int failed = 0;
@@ -27,7 +30,7 @@ public final class ClusterInfoText {
             suspected += !range.owner().is(NodeFlag.FAIL) && range.owner().is(NodeFlag.PFAIL) ? slots : 0;
         }
         Map<String, String> fields = new LinkedHashMap<>();
-        fields.put("cluster_state", view.ok() ? "ok" : "fail");
+        fields.put("cluster_state", downReason.isEmpty() ? "ok" : "fail");
         put(fields, "cluster_slots_assigned", assigned);
         put(fields, "cluster_slots_ok", assigned - suspected - failed);
         put(fields, "cluster_slots_pfail", suspected);
@@ -45,8 +48,8 @@ public final class ClusterInfoText {
             put(fields, "cluster_voters_reachable", voters.ids().stream().filter(view::reaches).count());
             put(fields, "cluster_voters_version", voters.list().version());
         }
-        if (!view.ok()) {
-            fields.put("cluster_down_reason", view.downReason());
+        if (!downReason.isEmpty()) {
+            fields.put("cluster_down_reason", downReason);
         }
         return fields;
     }

@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterInfoText;
+import io.granary.gossip.ClusterView;
 import io.granary.node.client.ClientSession;
 import io.granary.node.cluster.LostSlots;
 import io.granary.node.config.Configuration;
@@ -152,8 +153,11 @@ final class Observability {
     }
 
     private Map<String, String> clusterInfo() {
-        return !peers.cluster().enabled() ? Map.of()
-                : ClusterInfoText.fields(peers.cluster().view(), peers.cluster().linkCounts().limitExceeded());
+        if (!peers.cluster().enabled()) {
+            return Map.of();
+        }
+        ClusterView view = peers.cluster().view();
+        return ClusterInfoText.fields(view, peers.cluster().downReason(view), peers.cluster().linkCounts().limitExceeded());
     }
 
     /** Returns how busy the node is. Snapshots slow down when clients need the node. The node is read only once it runs. */

@@ -303,7 +303,7 @@ final class OperatorCommandsTest {
                 peer.id + " 10.0.0.9:0@17097 master - 0 " + pongMs + " 4 connected 7 9",
                 ClusterNodesText.line(subject.view, subject.view.node(peer.id), false, true, true));
         subject.pass(1000);
-        String info = ClusterInfoText.render(subject.view, 3);
+        String info = ClusterInfoText.render(subject.view, subject.view.downReason(), 3);
         assertTrue(info.startsWith("cluster_state:fail\r\ncluster_slots_assigned:6\r\ncluster_slots_ok:6\r\n"
                 + "cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:2\r\ncluster_size:2\r\n"
                 + "cluster_current_epoch:4\r\ncluster_my_epoch:1\r\ncluster_stats_messages_ping_sent:"), info);

@@ -134,6 +134,11 @@ public final class WriteLease {
         return state.abandoned;
     }
 
+    /** Whether this node is a primary that refuses its clients, because their wait for the lease has timed out. */
+    public boolean isOverdue() {
+        return abandoned && leads;
+    }
+
     /** Whether clients need the lease, and it does not hold. */
     public boolean isMissed() {
         long nanos = clock.nanos();
@@ -216,11 +221,11 @@ public final class WriteLease {
         onNeeded = told;
     }
 
-    /** Whether clients have written since the last call, or wait for the lease. Only one thread may call this. */
+    /** Whether clients have written since the last call, or wait or are refused for lack of the lease. Only one thread may call this. */
     public boolean takeUse() {
         boolean was = used;
         used = false;
-        return was || isAwaited();
+        return was || isAwaited() || isOverdue();
     }
 
     private synchronized boolean isAwaited() {

@@ -348,6 +348,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         return driver == null ? null : driver.diagnosed();
     }
 
+    @Override
+    public String downReason(ClusterView view) {
+        return view.ok() && replication != null && replication.lacksLease() ? "this master has no write lease" : view.downReason();
+    }
+
     GossipDriver driver() {
         return Objects.requireNonNull(driver, "cluster mode is disabled");
     }

@@ -343,6 +343,10 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         lease.unlimited();
     }
 
+    boolean lacksLease() {
+        return lease.isOverdue();
+    }
+
     @Override
     public void leaseLost() {
         if (condition.delays().paused(PausePurpose.FAILOVER)) {

@@ -85,7 +85,8 @@ public final class ClusterReports {
     }
 
     private void info(SlotCall call) {
-        String text = ClusterInfoText.render(services.view(), services.linkBuffers().limitExceeded());
+        ClusterView view = services.view();
+        String text = ClusterInfoText.render(view, services.downReason(view), services.linkBuffers().limitExceeded());
         call.reply().verbatim("txt", text.getBytes(StandardCharsets.ISO_8859_1));
     }
 

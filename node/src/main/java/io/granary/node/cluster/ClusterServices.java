@@ -26,6 +26,11 @@ public interface ClusterServices {
 
     Diagnostics diagnostics();
 
+    /** Why this node replies CLUSTERDOWN while it has this view; empty if it does not. */
+    default String downReason(ClusterView view) {
+        return view.downReason();
+    }
+
     /**
      * Waits until the view of the cluster meets a condition, at most {@code mostMs}. Returns the latest view. Not for an event
      * loop.

@@ -30,7 +30,7 @@ final class NodeFindings {
 
     /** The reasons for {@code cluster_state:fail}. */
     static final Set<ProblemCode> OF_CLUSTER_STATE = Set.of(NO_CLUSTER, NO_MAJORITY, AWAITS_REPLICA, SHARD_FAILED, SLOTS_UNOWNED,
-            UNCONFIRMED_SLOTS);
+            UNCONFIRMED_SLOTS, ProblemCode.NO_LEASE);
 
     private final Survey survey;
     private final Availability availability;
