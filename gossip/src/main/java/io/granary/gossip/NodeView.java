@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param linked whether our link to it is up
  * @param offset its replication offset
  * @param priority its {@link ReplicaPriority}
+ * @param roundTripMs the measured round trip of the bus to it; 0 while that is unknown
  */
 public record NodeView(
         NodeId id,
@@ -36,15 +37,16 @@ public record NodeView(
         boolean linked,
         long offset,
         ClientAddress clientAddress,
-        int priority) {
+        int priority,
+        int roundTripMs) {
 
-    /** A node with the default priority. */
+    /** A nearby node with the default priority. */
     public NodeView(
             NodeId id, String ip, int port, int tlsPort, int busPort, String hostname, String humanName, String zone, String shard,
             Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
             long offset, ClientAddress clientAddress) {
         this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
-                linked, offset, clientAddress, ReplicaPriority.DEFAULT);
+                linked, offset, clientAddress, ReplicaPriority.DEFAULT, 0);
     }
 
     /** A node whose clients use the same address as other nodes. */

@@ -142,7 +142,8 @@ final class Views {
                 linked,
                 node.offset,
                 node.clientAddress,
-                node.priority);
+                node.priority,
+                (int) node.roundTrip.ms());
     }
 
     /** Whether a view still matches the node's own data and the time of its last message. */
@@ -152,6 +153,7 @@ final class Views {
                 && view.offset() == node.offset
                 && view.id() == node.id
                 && view.priority() == node.priority
+                && view.roundTripMs() == node.roundTrip.ms()
                 && view.port() == node.port
                 && view.tlsPort() == node.tlsPort
                 && view.busPort() == node.busPort

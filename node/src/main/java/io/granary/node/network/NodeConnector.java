@@ -87,8 +87,8 @@ public final class NodeConnector {
 
     /**
      * Starts to connect to a node and to log in, on an event loop of the caller's choice. The handler may keep the buffers that it
-     * receives. Only the TCP handshake has a timeout. The result fails with a {@link NodeConnection.Refusal} if the node answers with an
-     * error.
+     * receives. Only the TCP handshake has a timeout, to which the round trip to the node is added. The result fails with a
+     * {@link NodeConnection.Refusal} if the node answers with an error.
      */
     public ChannelFuture connect(NodeView node, EventLoop loop, int timeoutMs, ChannelHandler handler) {
         return connect(node, Login.of(configuration), loop, timeoutMs, null, handler);
@@ -97,7 +97,8 @@ public final class NodeConnector {
     private ChannelFuture connect(
             NodeView node, Login login, EventLoop loop, int timeoutMs, @Nullable RecvByteBufAllocator buffers, ChannelHandler handler) {
         NodeLogin first = new NodeLogin(login, node.id());
-        return first.after(connect(address(node), bootstrap(loop, encryption(node), timeoutMs, buffers, first, handler)), loop)
+        int connectMs = timeoutMs + node.roundTripMs();
+        return first.after(connect(address(node), bootstrap(loop, encryption(node), connectMs, buffers, first, handler)), loop)
                 .addListener(done -> {
                     taken.dialled(node, done.cause());
                     // openStranger leaves the login out on purpose
@@ -170,12 +171,17 @@ public final class NodeConnector {
 
     /** As {@link #open(NodeView)}, with another login than that of this node unless it is null. */
     public NodeConnection openAs(NodeView node, @Nullable Login login) throws IOException {
-        return login == null ? open(node) : begin(node, login, 1).connected(OPEN_MS);
+        return login == null ? open(node) : begin(node, login, 1).connected(openMs(node));
     }
 
     /** As {@link #open(NodeView)}. So many requests may be sent before the reply to the first one is taken. */
     public NodeConnection open(NodeView node, int atOnce) throws IOException {
-        return begin(node, Login.of(configuration), atOnce).connected(OPEN_MS);
+        return begin(node, Login.of(configuration), atOnce).connected(openMs(node));
+    }
+
+    /** TCP, TLS and the login take up to four round trips. */
+    private static int openMs(NodeView node) {
+        return OPEN_MS + 4 * node.roundTripMs();
     }
 
     /** As {@link #open(NodeView)}, but does not wait. The first request waits for the login, and its reply reports a failure. */

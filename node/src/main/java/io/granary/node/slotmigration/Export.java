@@ -382,14 +382,15 @@ final class Export implements Runnable {
     private boolean handOverPromptly(ExportStream stream)
             throws IOException, ExecutionException, InterruptedException {
         NodeView leader = steps.leader(job.plan().target());
+        int timeoutMs = pauseMs + (leader == null ? 0 : 2 * leader.roundTripMs());
         try (NodeConnection commit = leader == null ? null : services.nodes().openAs(leader, login)) {
-            FutureTask<Boolean> task = new FutureTask<>(() -> handOver(stream, commit));
+            FutureTask<Boolean> task = new FutureTask<>(() -> handOver(stream, commit, timeoutMs));
             handOvers.run(task);
             return task.get();
         }
     }
 
-    private boolean handOver(ExportStream stream, @Nullable NodeConnection commit)
+    private boolean handOver(ExportStream stream, @Nullable NodeConnection commit, int timeoutMs)
             throws GivenUp, HandOverSteps.Refused, IOException, InterruptedException {
         reach(JobState.FAILOVER_PAUSED);
         job.writesWait(services.clock().nanos());
@@ -401,7 +402,7 @@ final class Export implements Runnable {
         }
         // the target must not own a removal whose reply a crash of this node would lose
         services.propagation().awaitHolds();
-        Frame ready = stream.sendEnd(pauseMs);
+        Frame ready = stream.sendEnd(timeoutMs);
         if (ready == null) {
             postpone("The target is not ready in time");
             // the target takes further data only after its answer
@@ -409,12 +410,12 @@ final class Export implements Runnable {
             return false;
         }
         long epoch = ExportStream.number(ready.text(), "READY ");
-        if (!awaitLastReplies(began + TimeUnit.MILLISECONDS.toNanos(pauseMs))) {
+        if (!awaitLastReplies(began + TimeUnit.MILLISECONDS.toNanos(timeoutMs))) {
             postpone("Replies of the source still wait for its replicas or its disk");
             return false;
         }
         try {
-            grant(epoch, began + TimeUnit.MILLISECONDS.toNanos(pauseMs));
+            grant(epoch, began + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         } catch (HandOverSteps.Refused refused) {
             postpone(refused);
             return false;

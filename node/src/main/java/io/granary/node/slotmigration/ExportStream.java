@@ -36,6 +36,12 @@ final class ExportStream {
      */
     private static final int PATIENT_ROUNDS = 8;
     private static final int ROUNDS_MAX = 500;
+    /**
+     * A distant target never answers in time. It has caught up when so many rounds in a row took as long as the previous one, within an
+     * eighth, and at least the time below.
+     */
+    private static final int STEADY_ROUNDS = 2;
+    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The size of the first turn, in bytes, and of each turn if a delay per key is configured ({@link #slowDown}). */
     private static final int SMALL_TURN_BYTES = 1024;
@@ -56,6 +62,8 @@ final class ExportStream {
     private byte @Nullable [] sentDictionary;
     /** The answers to SYNC that have taken too long. */
     private int slowRounds;
+    private int steadyRounds;
+    private long lastRoundNanos;
 
     /** Throws if another thread has ended the migration. */
     interface Cancellation {
@@ -196,13 +204,21 @@ final class ExportStream {
             long began = services.clock().nanos();
             epoch = awaitNumber("SYNCED ");
             job.heard(services.clock().unixMs());
-            if (services.clock().nanos() - began >= NEARLY_EVEN_NANOS * (1 + slowRounds / PATIENT_ROUNDS)) {
-                slowRounds++;
-            } else if (queue.waiting() < NEARLY_EVEN_BYTES) {
+            if (hasCaughtUp(services.clock().nanos() - began)) {
                 return epoch;
             }
         }
         return epoch;
+    }
+
+    /** Records the duration of a round. Returns whether further rounds would not make the pause shorter. */
+    private boolean hasCaughtUp(long roundNanos) {
+        boolean steady = roundNanos >= DISTANT_NANOS && Math.abs(roundNanos - lastRoundNanos) <= lastRoundNanos / 8;
+        steadyRounds = steady ? steadyRounds + 1 : 0;
+        lastRoundNanos = roundNanos;
+        boolean slow = roundNanos >= NEARLY_EVEN_NANOS * (1 + slowRounds / PATIENT_ROUNDS);
+        slowRounds += slow ? 1 : 0;
+        return steadyRounds >= STEADY_ROUNDS || (!slow && queue.waiting() < NEARLY_EVEN_BYTES);
     }
 
     /** The number that follows {@code word} in the target's answer. */

@@ -25,6 +25,9 @@ final class GrantPoller {
      */
     private static final int ANSWER_MS = 5000;
 
+    /** The target answers when the voters have confirmed its claim, which may take two rounds. */
+    private static final int ANSWER_ROUND_TRIPS = 3;
+
     private final MigrationServices services;
     private final HandOverSteps steps;
     private final Semaphore turn = new Semaphore(1);
@@ -123,7 +126,7 @@ final class GrantPoller {
         try (NodeConnection connection = ready != null ? ready
                 : services.nodes().open(leader)) {
             asking = connection;
-            connection.order(ANSWER_MS, words.toArray(String[]::new));
+            connection.order(ANSWER_MS + ANSWER_ROUND_TRIPS * leader.roundTripMs(), words.toArray(String[]::new));
         } finally {
             asking = null;
         }
