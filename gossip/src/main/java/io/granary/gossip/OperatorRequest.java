@@ -91,6 +91,15 @@ public sealed interface OperatorRequest {
     /** {@code keysLeft}: whether this node still holds keys of the slot. */
     record SetSlotNode(int slot, String owner, boolean keysLeft) implements SetSlot {}
 
+    /**
+     * From the node itself: its replicas know that a slot which its target has abandoned is migrating to {@code holder} again, so this node
+     * may claim it. Refused for any other slot.
+     */
+    record Reclaim(int slot, String holder) implements SetSlot {}
+
+    /** From the node itself: it is about to add a slot of which {@code holder} may have keys, so the slot must be migrating there. */
+    record Reopen(int slot, String holder) implements SetSlot {}
+
     /** From the node itself: a move key by key has left keys of these slots here, although they are closed and belong to other shards. */
     record StrayKeys(SlotSet slots) implements OperatorRequest {}
 

@@ -27,6 +27,7 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 () -> copies.appendOnlyFile().figures().unwrittenBytes(), base.condition(), storage.pauseBarrier(),
                 peers.changes(), storage.memoryGuard(), peers.nodes(), peers.connector(), node::allocator, base.names(), base.faults(),
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
+        peers.cluster().connect(peers.nodes(), () -> node.services().reads());
         peers.cluster().onItsWay(migrations::moves);
         copies.replication().onRoleChange(migrations::roleChanged);
         copies.replicas().onSync(peers.cluster()::replicaSyncs);

@@ -35,7 +35,9 @@ import io.granary.gossip.members.PingScheduler;
 import io.granary.gossip.members.VoterProbe;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.ownership.AbsentSource;
+import io.granary.gossip.ownership.Departures;
 import io.granary.gossip.ownership.IgnoredClaims;
+import io.granary.gossip.ownership.Reclaims;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.ownership.SlotMoves;
 import io.granary.gossip.ownership.UnconfirmedClaims;
@@ -89,6 +91,7 @@ public final class Gossip {
     private final HandOver handOver;
     private final UnconfirmedClaims unconfirmed;
     private final AbsentSource absence;
+    private final Reclaims reclaims;
     private final Views views;
     private final StoredState stored;
     private final NodesFile.@Nullable Loaded loaded;
@@ -142,7 +145,9 @@ public final class Gossip {
         this.migration = new ReplicaMigration(state, role);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         this.absence = new AbsentSource(state);
-        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known, absence);
+        Departures departures = new Departures(state, safety.unresolved());
+        this.reclaims = new Reclaims(state, messages, epochBump, known, departures, unconfirmed);
+        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known, absence, departures);
         this.health = new ClusterHealth(state);
         this.links = new Links(state, messages);
         this.pings = new PingScheduler(state, messages, links, health);
@@ -161,9 +166,9 @@ public final class Gossip {
         this.operators = new OperatorCommands(
                 state, links, messages, membership, failures, epochs,
                 new FailoverCommands(state, role, manual, epochs), blacklist, ignoredClaims,
-                new SlotMoves(state, messages, epochs, epochBump, unconfirmed), voters, inSync);
+                new SlotMoves(state, epochs, epochBump, unconfirmed, departures, reclaims), voters, inSync);
         this.views = new Views(state, messages, handOver);
-        this.stored = new StoredState(state, handOver, known, unconfirmed, voters);
+        this.stored = new StoredState(state, handOver, known, unconfirmed, departures, voters);
     }
 
     /** The ID of this node, which changes with CLUSTER RESET HARD. */
@@ -269,6 +274,7 @@ public final class Gossip {
         bumpRequests.step();
         unconfirmed.step();
         operators.step();
+        reclaims.step();
         failures.step();
         inSync.step();
         return outputs();
@@ -433,6 +439,7 @@ public final class Gossip {
         migration.tick();
         handOver.tick();
         unconfirmed.tick();
+        reclaims.tick();
         health.update();
         if (mayHaveLostEpoch && !health.confirming()) {
             // A majority knows this node's claims now, so a new epoch cannot take slots from others. The lost epoch may have been greater.

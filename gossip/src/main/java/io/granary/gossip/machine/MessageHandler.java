@@ -293,6 +293,7 @@ final class MessageHandler {
         if (newest) {
             Node predecessor = sender.primary;
             updateRole(sender, header);
+            claims.onHeartbeat(sender, header);
             updateSlots(link, sender, header, predecessor);
             sender.claimOnlyAnnounced = false;
             epochs.resolveCollision(sender, header.configEpoch());

@@ -238,9 +238,7 @@ final class OperatorCommands {
             }
             seen.set(slot);
         }
-        for (int slot : slots) {
-            state.open.importing.remove(slot);
-        }
+        moves.unassigned(SlotSet.of(slots));
         ignoredClaims.deleted(seen);
         state.release(SlotSet.of(slots));
         return saved();

@@ -5,11 +5,13 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.StoredRecords;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.nodesfile.NodesFile;
+import io.granary.gossip.ownership.Departures;
 import io.granary.gossip.ownership.UnconfirmedClaims;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.gossip.voters.VoterChange;
+import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -25,13 +27,17 @@ final class StoredState {
     private final HandOver handOver;
     private final RemoteGrants grants;
     private final UnconfirmedClaims unconfirmed;
+    private final Departures departures;
     private final VoterChange voters;
 
-    StoredState(ClusterState state, HandOver handOver, RemoteGrants grants, UnconfirmedClaims unconfirmed, VoterChange voters) {
+    StoredState(
+            ClusterState state, HandOver handOver, RemoteGrants grants, UnconfirmedClaims unconfirmed, Departures departures,
+            VoterChange voters) {
         this.state = state;
         this.handOver = handOver;
         this.grants = grants;
         this.unconfirmed = unconfirmed;
+        this.departures = departures;
         this.voters = voters;
     }
 
@@ -49,9 +55,11 @@ final class StoredState {
         state.open.importing.forEach((slot, source) -> importing.put(slot, source.id));
         Map<NodeId, Long> contested = new HashMap<>();
         state.contested().forEach(node -> contested.put(node.id, node.contestedEpoch));
+        Map<NodeId, SlotSet> moved = new HashMap<>(unconfirmed.stored());
+        departures.stored().forEach((target, slots) -> moved.merge(target, slots, SlotSet::plus));
         return new NodesFile(
                 entries, migrating, importing, state.currentEpoch(), state.lastVoteEpoch(), contested, handOver.stored(),
-                state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.isNewcomer(), voters.stored(), records);
+                state.abandoned(), grants.stored(), moved, state.data.isNewcomer(), voters.stored(), records);
     }
 
     private NodesFile.Entry entry(Node node) {
@@ -113,8 +121,18 @@ final class StoredState {
         }
         voters.restore(file.voters());
         grants.restore(file.grants());
-        unconfirmed.restore(file.arrivals());
+        file.arrivals().forEach(this::restoreMoved);
         handOver.restore(file.handOvers());
+    }
+
+    /** The slots that this shard owns have arrived from the peer. The others have left for it. */
+    private void restoreMoved(NodeId id, SlotSet slots) {
+        Node peer = state.node(id);
+        if (peer != null) {
+            SlotSet owned = state.shardPrimary().slots();
+            unconfirmed.restore(peer, slots.and(owned));
+            departures.restore(peer, slots.minus(owned));
+        }
     }
 
     private void restoreOpen(Map<Integer, NodeId> stored, Map<Integer, Node> open) {

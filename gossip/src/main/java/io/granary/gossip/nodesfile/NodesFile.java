@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *     Without this field, a node would advertise them as the owner's in an epoch in which it did not
  * @param grants the grants of other primaries (see {@link RemoteGrants})
  * @param arrivals slots that were moved here key by key, by the node that they came from; a majority may not know of these
- *     moves (see {@link UnconfirmedClaims})
+ *     moves (see {@link UnconfirmedClaims}). Slots that this shard does not own have left for that node instead ({@code Departures})
  * @param newcomer whether this replica came from another shard and was not in sync with its primary yet: its data file
  *     holds the other shard's data
  * @param voters in the field {@code voters} while voters are named, so that release 0.4 refuses the file: it would count other majorities.

@@ -57,10 +57,11 @@ public final class SlotClaims {
     private final UnconfirmedClaims unconfirmed;
     private final RemoteGrants grants;
     private final AbsentSource absence;
+    private final Departures departures;
 
     public SlotClaims(
             ClusterState state, Messages messages, OwnRole role, IgnoredClaims ignoredClaims, UnconfirmedClaims unconfirmed,
-            RemoteGrants grants, AbsentSource absence) {
+            RemoteGrants grants, AbsentSource absence, Departures departures) {
         this.state = state;
         this.messages = messages;
         this.role = role;
@@ -68,6 +69,7 @@ public final class SlotClaims {
         this.unconfirmed = unconfirmed;
         this.grants = grants;
         this.absence = absence;
+        this.departures = departures;
     }
 
     /** What a claim has changed. {@code expected} is true if all slots were being migrated to the claimer with SETSLOT. */
@@ -130,7 +132,8 @@ public final class SlotClaims {
 
     /**
      * The slots that gossip may change. A slot that is being imported stays with its owner, or with the owner's successor in its shard. The
-     * replicas of the importing node learn from that node that the slot has arrived.
+     * replicas of the importing node learn from that node that the slot has arrived. If the source has joined this shard, this node must
+     * learn of any other owner ({@link Reclaims}).
      */
     private SlotSet changeable(SlotSet slots, Node claimer) {
         if (state.open.importing.isEmpty() || claimer == state.myself.primary) {
@@ -138,24 +141,15 @@ public final class SlotClaims {
         }
         return slots.filter(slot -> {
             Node source = state.open.importing.get(slot);
-            return source == null || (source == state.owner(slot) && source.shard().equals(claimer.shard()));
+            return source == null || state.hasJoined(source) || (source == state.owner(slot) && source.shard().equals(claimer.shard()));
         });
     }
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
     private SlotSet wonFrom(SlotSet slots, Node owner, Node claimer, long epoch) {
         return owner.configEpoch() < epoch
-                ? slots.filter(slot -> !state.open.migrating.containsKey(slot) || !isReplaced(claimer, epoch, owner))
+                ? slots
                 : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.toReturn(slots, claimer, epoch));
-    }
-
-    /**
-     * Whether the claimer belongs to another shard than the owner, and has lost all slots to a successor. The target of a migration may
-     * announce its claim only then. It drops the claim when it steps down, so a source that yielded would leave the slot without an owner.
-     */
-    private boolean isReplaced(Node claimer, long epoch, Node owner) {
-        return !claimer.ownsSlots() && !owner.shard().equals(claimer.shard()) && state.nodes().stream()
-                .anyMatch(node -> node.ownsSlots() && node.configEpoch() > epoch && node.shard().equals(claimer.shard()));
     }
 
     /** Transfers slots from one owner to the claimer. The owner is null for unassigned slots. */
@@ -193,6 +187,9 @@ public final class SlotClaims {
             if (!claimer.shard().equals(state.myself.shard())) {
                 absence.lost(closed);
             }
+        }
+        if (owner == state.shardPrimary() && !claimer.shard().equals(state.myself.shard()) && !state.open.migrating.isEmpty()) {
+            departures.claimedBy(claimer, slots.filter(state.open.migrating::containsKey));
         }
         if (claimer == state.myself.primary && !state.open.importing.isEmpty()) {
             slots.forEach(unconfirmed::arrived);
@@ -237,6 +234,11 @@ public final class SlotClaims {
         return claimer.shard().equals(primary.shard())
                 || ownsNothingElse
                 || state.settings.replicas().allowMigration();
+    }
+
+    /** Called for the newest heartbeat of a node, before its claim is applied. */
+    public void onHeartbeat(Node sender, BusHeader header) {
+        departures.onHeartbeat(sender, header);
     }
 
     /** Handles the reply to {@link Messages#requestConfirmation}. */

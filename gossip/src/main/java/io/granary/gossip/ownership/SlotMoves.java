@@ -5,7 +5,6 @@ import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
 import java.util.Objects;
@@ -25,17 +24,21 @@ import org.jspecify.annotations.Nullable;
 public final class SlotMoves {
 
     private final ClusterState state;
-    private final Messages messages;
     private final Epochs epochs;
     private final EpochBump epochBump;
     private final UnconfirmedClaims unconfirmed;
+    private final Departures departures;
+    private final Reclaims reclaims;
 
-    public SlotMoves(ClusterState state, Messages messages, Epochs epochs, EpochBump epochBump, UnconfirmedClaims unconfirmed) {
+    public SlotMoves(
+            ClusterState state, Epochs epochs, EpochBump epochBump, UnconfirmedClaims unconfirmed, Departures departures,
+            Reclaims reclaims) {
         this.state = state;
-        this.messages = messages;
         this.epochs = epochs;
         this.epochBump = epochBump;
         this.unconfirmed = unconfirmed;
+        this.departures = departures;
+        this.reclaims = reclaims;
     }
 
     /** Returns the reason why this node refuses the request of an operator, or null. */
@@ -55,10 +58,27 @@ public final class SlotMoves {
                 ? state.node(target) != null : refusalOfPrimary(request) == null;
         if (counts && !isKnown(request)) {
             apply(request);
-        } else if (request instanceof OperatorRequest.SetSlotNode set && !set.keysLeft()
-                && state.open.migrating.remove(set.slot()) != null) {
+        } else if (request instanceof OperatorRequest.SetSlotNode set && !set.keysLeft() && state.open.migrating.containsKey(set.slot())) {
+            recordDeparture(set);
+            state.open.migrating.remove(set.slot());
             state.changedWithoutFsync();
         }
+    }
+
+    private void recordDeparture(OperatorRequest.SetSlotNode set) {
+        Node target = state.node(set.owner());
+        Node source = state.shardPrimary();
+        if (target != null && target != source && state.owner(set.slot()) == source && state.open.migrating.containsKey(set.slot())) {
+            departures.assignedTo(target, set.slot());
+        } else if (target == source) {
+            departures.forget(SlotSet.of(set.slot()));
+        }
+    }
+
+    /** Called for DELSLOTS. This node must not reclaim the slots. */
+    public void unassigned(SlotSet slots) {
+        slots.forEach(state.open.importing::remove);
+        departures.forget(slots);
     }
 
     /** Whether the request gives a slot to this primary, and needs a majority for that. */
@@ -90,14 +110,18 @@ public final class SlotMoves {
 
     private @Nullable String refusalOfPrimary(OperatorRequest.SetSlot request) {
         return switch (request) {
-            case OperatorRequest.SetSlotMigrating(int slot, String target) -> state.owner(slot) != primary()
+            case OperatorRequest.SetSlotMigrating(int slot, String target) -> state.owner(slot) != state.shardPrimary()
                     ? "I'm not the owner of hash slot " + slot
                     : noPrimary(target, "I don't know about node " + target);
-            case OperatorRequest.SetSlotImporting(int slot, String source) -> state.owner(slot) == primary()
+            case OperatorRequest.SetSlotImporting(int slot, String source) -> state.owner(slot) == state.shardPrimary()
                     ? "I'm already the owner of hash slot " + slot
                     : noPrimary(source, "I don't know about node " + source);
             case OperatorRequest.SetSlotStable _ -> null;
             case OperatorRequest.SetSlotNode set -> refusalToAssign(set);
+            case OperatorRequest.Reclaim reclaim -> reclaims.isDue(reclaim) ? null : "Slot " + reclaim.slot() + " is not abandoned";
+            case OperatorRequest.Reopen(int slot, String holder) -> state.owner(slot) != null
+                    ? "Slot " + slot + " is already busy"
+                    : noPrimary(holder, "I don't know about node " + holder);
         };
     }
 
@@ -119,11 +143,6 @@ public final class SlotMoves {
         return node.isReplica() ? "Target node is not a master" : node.refusalOfData();
     }
 
-    /** The primary of this node's shard. */
-    private Node primary() {
-        return state.myself.primary == null ? state.myself : state.myself.primary;
-    }
-
     /**
      * Whether the request would change nothing. A resharding tool sends it to every primary, and some may already have learned of the
      * change by gossip.
@@ -137,6 +156,7 @@ public final class SlotMoves {
             case OperatorRequest.SetSlotStable(int slot) -> !state.open.contains(slot);
             case OperatorRequest.SetSlotNode set ->
                 state.owner(set.slot()) == state.node(set.owner()) && !state.open.contains(set.slot());
+            case OperatorRequest.Reclaim _, OperatorRequest.Reopen _ -> false;
         };
     }
 
@@ -154,9 +174,12 @@ public final class SlotMoves {
             case OperatorRequest.SetSlotImporting(int slot, String source) -> {
                 state.open.migrating.remove(slot);
                 state.open.importing.put(slot, named(source));
+                departures.forget(SlotSet.of(slot));
             }
             case OperatorRequest.SetSlotStable(int slot) -> state.open.close(slot);
             case OperatorRequest.SetSlotNode set -> setOwner(set);
+            case OperatorRequest.Reclaim reclaim -> reclaims.reclaim(reclaim);
+            case OperatorRequest.Reopen(int slot, String holder) -> state.open.migrating.put(slot, named(holder));
         }
         boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
         if ((state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting))
@@ -176,6 +199,7 @@ public final class SlotMoves {
     private void setOwner(OperatorRequest.SetSlotNode set) {
         int slot = set.slot();
         Node node = named(set.owner());
+        recordDeparture(set);
         if (!set.keysLeft()) {
             state.open.migrating.remove(slot);
         }
@@ -185,16 +209,13 @@ public final class SlotMoves {
         if (wasMine && state.myself.slotCount() == 0 && state.settings.replicas().allowMigration()) {
             state.handOver.emptiedBy = node;
         }
-        if (node == primary() && unconfirmed.arrived(slot) && node == state.myself) {
+        if (node == state.shardPrimary() && unconfirmed.arrived(slot) && node == state.myself) {
             // The old owner claims the slot until it learns of this, and only a greater epoch makes all nodes accept the new owner. The
-            // epoch is announced as soon as it is on disk.
-            if (needsMajority(set)) {
-                unconfirmed.announceWhenStored(slot);
-            } else if (epochs.bump()) {
+            // claim is announced as soon as it is on disk.
+            if (!needsMajority(set) && epochs.bump()) {
                 state.notice("configEpoch updated after importing slot " + slot);
-            } else {
-                messages.broadcastPong();
             }
+            unconfirmed.announceWhenStored(slot);
         }
     }
 }

@@ -71,13 +71,8 @@ public final class UnconfirmedClaims {
      * Restores the unconfirmed claims of an earlier process. The keys of these slots are here, or as many of them as survived
      * the restart.
      */
-    public void restore(Map<NodeId, SlotSet> stored) {
-        stored.forEach((source, slots) -> {
-            Node node = state.node(source);
-            if (node != null) {
-                slots.forEach(slot -> unconfirmed.put(slot, new Arrival(node, state.nowMs, false)));
-            }
-        });
+    public void restore(Node source, SlotSet slots) {
+        slots.forEach(slot -> unconfirmed.put(slot, new Arrival(source, state.nowMs, false)));
     }
 
     /** Called when the node starts. The age of the restored claims counts from now on. */
@@ -91,7 +86,11 @@ public final class UnconfirmedClaims {
     /** The slots to store, by the node from which they came. */
     public Map<NodeId, SlotSet> stored() {
         Map<NodeId, BitSet> slots = new HashMap<>();
-        unconfirmed.forEach((slot, arrival) -> slots.computeIfAbsent(arrival.source.id, _ -> new BitSet()).set(slot));
+        unconfirmed.forEach((slot, arrival) -> {
+            if (state.owner(slot) == state.shardPrimary()) {
+                slots.computeIfAbsent(arrival.source.id, _ -> new BitSet()).set(slot);
+            }
+        });
         Map<NodeId, SlotSet> stored = new HashMap<>();
         slots.forEach((source, each) -> stored.put(source, SlotSet.of(each)));
         return stored;
@@ -216,7 +215,7 @@ public final class UnconfirmedClaims {
         if (!state.open.unstored.isEmpty() && state.out.isStored(storedFrom)) {
             state.open.unstored = SlotSet.EMPTY;
             messages.broadcastPong();
-            if (confirmation == null && state.myself.isPrimary()) {
+            if (confirmation == null && state.myself.isPrimary() && state.settings.replicas().writeQuorum()) {
                 confirmPending();
             }
         }

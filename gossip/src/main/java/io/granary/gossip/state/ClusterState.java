@@ -179,6 +179,16 @@ public final class ClusterState {
         return myself.isPrimary() && !open.migrating.isEmpty();
     }
 
+    /** This node, or its primary if it has one. */
+    public Node shardPrimary() {
+        return myself.primary == null ? myself : myself.primary;
+    }
+
+    /** Whether the source of an imported slot has become a replica in this node's shard, which it does only without keys. */
+    public boolean hasJoined(Node source) {
+        return source.isReplica() && source.shard().equals(myself.shard());
+    }
+
     /** Sets the role of a node. */
     public void setRole(Node node, NodeFlag role) {
         node.flags.remove(NodeFlag.PRIMARY);

@@ -18,7 +18,7 @@ public final class OpenSlots {
     /** Whether this primary has the voters confirm slots that have arrived key by key, and that add or remove a voter. */
     public boolean changesVoters;
 
-    /** Slots that have arrived key by key under a write quorum. This primary claims them only when its nodes file has them. */
+    /** Slots that have arrived key by key, or were reclaimed. This primary claims them only when its nodes file has them. */
     public SlotSet unstored = SlotSet.EMPTY;
 
     /** Whether this node may have the only copy of keys, even if its shard has no slots. */

@@ -70,22 +70,6 @@ final class SlotClaimsTest {
         assertEquals(a.id, owner(4));
     }
 
-    /** The primary has stored a claim of slot 100, and has failed before any other node has learned of it. */
-    @Test
-    void aReplacedTargetTakesNoSlotFromItsSource() {
-        subject.ask(new OperatorRequest.AddSlots(new int[] {100, 101}));
-        claims(a, 3, SlotSet.range(0, 9));
-        assertEquals("OK", subject.ask(new OperatorRequest.SetSlotMigrating(100, a.id.hex())));
-        b.primary = a.id;
-        claims(b, 3, SlotSet.range(0, 9));
-        b.primary = null;
-        claims(b, 5, SlotSet.range(0, 9));
-
-        claims(a, 3, SlotSet.range(0, 9).plus(SlotSet.of(100)));
-        assertEquals(b.id, owner(0));
-        assertEquals(subject.view.myself().id(), owner(100));
-    }
-
     /** A former replica of Redis 7.0 has no shard ID of its own, so it seems to be a primary of the same shard. */
     @Test
     void aFormerReplicaWithOtherSlotsDoesNotBlockAFailover() {

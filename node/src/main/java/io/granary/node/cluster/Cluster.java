@@ -11,9 +11,11 @@ import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
+import io.granary.node.network.NodeConnector;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
 import io.granary.node.network.SocketMark;
@@ -169,6 +171,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     /** Forwards keyspace events to the other nodes. */
     public EventForwarding events() {
         return events;
+    }
+
+    /** Supplies the parts that key-by-key migrations need, and that are created after the cluster. */
+    public void connect(NodeConnector connector, Supplier<ConfirmedReads> reads) {
+        setSlot.connect(connector, reads);
     }
 
     /** Sets the test for slots that a slot migration is moving as a whole. CLUSTER SETSLOT is refused for these slots. */

@@ -81,19 +81,30 @@ public final class ClusterSlotsCommands {
     }
 
     private void addSlots(SlotCall call) {
-        replies.ok(call, new OperatorRequest.AddSlots(slots(call.request())));
+        add(call, slots(call.request()));
     }
 
     private void delSlots(SlotCall call) {
-        replies.ok(call, new OperatorRequest.DelSlots(slots(call.request())));
+        delete(call, slots(call.request()));
     }
 
     private void addSlotsRange(SlotCall call) {
-        replies.ok(call, new OperatorRequest.AddSlots(slotsOfRanges(call.request(), "cluster|addslotsrange")));
+        add(call, slotsOfRanges(call.request(), "cluster|addslotsrange"));
     }
 
     private void delSlotsRange(SlotCall call) {
-        replies.ok(call, new OperatorRequest.DelSlots(slotsOfRanges(call.request(), "cluster|delslotsrange")));
+        delete(call, slotsOfRanges(call.request(), "cluster|delslotsrange"));
+    }
+
+    private void add(SlotCall call, int[] slots) {
+        setSlot.adding(slots);
+        replies.ok(call, new OperatorRequest.AddSlots(slots));
+        setSlot.awaitReturningKeys();
+    }
+
+    private void delete(SlotCall call, int[] slots) {
+        setSlot.deleting(slots);
+        replies.ok(call, new OperatorRequest.DelSlots(slots));
     }
 
     private static int[] slots(Request request) {

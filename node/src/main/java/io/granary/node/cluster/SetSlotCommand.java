@@ -6,6 +6,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
@@ -13,9 +14,11 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
+import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Uncaught;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
@@ -30,17 +33,20 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
-import java.util.Arrays;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +65,10 @@ final class SetSlotCommand implements AutoCloseable {
     private static final long REPLICAS_MS = 2000;
     private static final long REPLICAS_MS_MAX = 60_000;
     private static final long UNTIMED = -1;
+    /** The requests of the node itself. Its replicas receive them as MIGRATING. */
+    private static final String RECLAIM = "RECLAIM";
+    private static final String REOPEN = "REOPEN";
+    private static final Output.Answer OK = new Output.Answer(0, "OK", null);
     private static final Output.Answer TAKING_OVER =
             new Output.Answer(0, null, "ERR A replica takes over from this node, please " + Output.Answer.TRY_AGAIN);
     private static final CommandException PAIRED =
@@ -77,7 +87,14 @@ final class SetSlotCommand implements AutoCloseable {
     private final NodeLog log;
     private final ThreadPoolExecutor worker;
 
+    private final NodeThreads threads;
+    /** The owners of the slots that the last DELSLOTS has unassigned here while this node had keys of them. */
+    private final Map<Integer, NodeId> formerOwners = new ConcurrentHashMap<>();
+
     private volatile IntPredicate onItsWay = _ -> false;
+    /** Both are null until {@link #connect}. */
+    private volatile @Nullable ReturningKeys returning;
+    private volatile @Nullable Supplier<ConfirmedReads> reads;
 
     SetSlotCommand(ClusterServices services, Keyspace keyspace, NodeCondition condition, NodeLog log, NodeThreads threads) {
         this.services = services;
@@ -87,6 +104,13 @@ final class SetSlotCommand implements AutoCloseable {
         strays = new StraySlots(services, keyspace);
         news = new SetSlotReplication(services, strays);
         this.log = log;
+        this.threads = threads;
+    }
+
+    /** Supplies the parts of the node that are created after the cluster. */
+    void connect(NodeConnector connector, Supplier<ConfirmedReads> confirmedReads) {
+        reads = confirmedReads;
+        returning = new ReturningKeys(services::view, condition.keyMoves(), connector, this::closeReturned, log, threads);
     }
 
     /**
@@ -118,16 +142,86 @@ final class SetSlotCommand implements AutoCloseable {
     void tick() {
         strays.tick();
         news.tick();
+        awaitReturningKeys();
         closeCompleteMoves();
     }
 
-    /** Closes the slots that have left with all their keys, if the operator has not. Returns at once. */
+    /** Called before DELSLOTS. */
+    void deleting(int[] slots) {
+        ClusterView view = services.view();
+        formerOwners.clear();
+        for (int slot : slots) {
+            NodeView owner = view.owner(slot);
+            if (owner != null && !view.isOfMyShard(slot) && (view.importingFrom(slot) != null || keyspace.sizeOfSlot(slot) > 0)) {
+                formerOwners.put(slot, owner.id());
+            }
+        }
+    }
+
+    /** Called before ADDSLOTS. Opens the slots that this node takes from a running owner, which may have their other keys. */
+    void adding(int[] slots) {
+        for (int slot : slots) {
+            NodeId holder = formerOwners.remove(slot);
+            if (holder != null && services.view().reaches(holder)) {
+                Wish wish = new Wish(slot, REOPEN, holder.hex(), UNTIMED);
+                if (rehearse(wish).error() == null) {
+                    condition.keyMoves().interrupt(slot);
+                    condition.keyMoves().reverse(slot);
+                    requireAccepted(tellAndMake(wish).join());
+                }
+            }
+        }
+    }
+
+    /** See {@link ReturningKeys#watch}. */
+    void awaitReturningKeys() {
+        ReturningKeys keys = returning;
+        if (keys != null) {
+            keys.watch();
+        }
+    }
+
+    /** Whether the request closes a slot of which a reachable target may have keys. Those of an unreachable one are given up. */
+    private boolean reverses(Wish wish) {
+        ClusterView view = services.view();
+        NodeView target = view.migratingTo(wish.slot());
+        return wish.verb().equals("STABLE") && view.isMine(wish.slot()) && target != null && !target.isUnreachable();
+    }
+
+    /** Closes a slot of this primary now, or else when its keys have returned. */
+    private Output.Answer closeIfComplete(Wish wish) {
+        ReturningKeys keys = Objects.requireNonNull(returning);
+        if (!keys.areAwaited(wish.slot())) {
+            return carryOut(wish);
+        }
+        log.notice("Slot " + wish.slot() + " stays open until the target of its migration has returned its keys");
+        keys.watch();
+        return OK;
+    }
+
+    /** The worker orders this against a request that resumes the migration. */
+    private void closeReturned(int slot) {
+        try {
+            CompletableFuture.runAsync(() -> {
+                if (condition.keyMoves().isReversed(slot)) {
+                    carryOut(new Wish(slot, "STABLE", "", UNTIMED));
+                }
+            }, worker).join();
+        } catch (RejectedExecutionException _) {
+            // the node stops, or the next poll tries again
+        }
+    }
+
+    /**
+     * Closes the slots that have left with all their keys, if the operator has not, and reclaims those that their targets have abandoned.
+     * Returns at once.
+     */
     void closeCompleteMoves() {
         if (!services.view().migrating().isEmpty() && closing.compareAndSet(false, true)) {
             try {
                 worker.execute(() -> {
                     closing.set(false);
-                    Arrays.stream(migrating().toArray()).mapToObj(this::endOfMove).filter(Objects::nonNull).forEach(this::carryOut);
+                    migrating().forEach(this::endMove);
                 });
             } catch (RejectedExecutionException _) {
                 // the node stops, or the next tick tries again
@@ -136,13 +230,26 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    /** The request that closes a migrating slot of this primary; null unless another node has the slot and all its keys. */
-    private @Nullable Wish endOfMove(int slot) {
+    private void endMove(int slot) {
         ClusterView view = services.view();
+        NodeView target = view.migratingTo(slot);
+        if (target == null || !view.myself().isPrimary() || view.isMine(slot) || condition.loading()) {
+            return;
+        }
         NodeView owner = view.owner(slot);
-        boolean left = view.ok() && view.myself().isPrimary() && view.migratingTo(slot) != null && !view.isMine(slot);
-        return left && owner != null && !condition.loading() && keyspace.sizeOfSlot(slot) == 0
-                ? new Wish(slot, "NODE", owner.id().hex(), UNTIMED) : null;
+        Wish reclaim = new Wish(slot, RECLAIM, target.id().hex(), UNTIMED);
+        if (rehearse(reclaim).error() == null) {
+            condition.keyMoves().forward(slot);
+            carryOut(reclaim);
+        } else if (view.ok() && owner != null && keyspace.sizeOfSlot(slot) == 0) {
+            carryOut(new Wish(slot, "NODE", owner.id().hex(), UNTIMED));
+        }
+    }
+
+    /** Whether each replica that may replace this node has the replication stream up to its present end. */
+    private boolean awaitQuorum() {
+        ConfirmedReads confirmed = Objects.requireNonNull(reads).get();
+        return !condition.writeQuorum() || confirmed.await(confirmed.term(), REPLICAS_MS, TimeUnit.MILLISECONDS);
     }
 
     Command<SlotCall> row() {
@@ -163,6 +270,8 @@ final class SetSlotCommand implements AutoCloseable {
                 case "STABLE" -> new OperatorRequest.SetSlotStable(slot);
                 case "MIGRATING" -> new OperatorRequest.SetSlotMigrating(slot, node);
                 case "IMPORTING" -> new OperatorRequest.SetSlotImporting(slot, node);
+                case RECLAIM -> new OperatorRequest.Reclaim(slot, node);
+                case REOPEN -> new OperatorRequest.Reopen(slot, node);
                 default -> new OperatorRequest.SetSlotNode(slot, node, keysLeft);
             };
         }
@@ -172,7 +281,7 @@ final class SetSlotCommand implements AutoCloseable {
         }
 
         SetSlotReplication.Change change() {
-            return new SetSlotReplication.Change(slot, verb, node);
+            return new SetSlotReplication.Change(slot, verb.equals(RECLAIM) || verb.equals(REOPEN) ? "MIGRATING" : verb, node);
         }
     }
 
@@ -199,6 +308,8 @@ final class SetSlotCommand implements AutoCloseable {
                 requireAccepted(stored.join());
             }
             call.reply().ok();
+        } else if (reverses(wish)) {
+            reverse(call, client, wish);
         } else if (client == null || client.inTransaction()) {
             if (news.hasReaders()) {
                 requireAccepted(rehearse(wish));
@@ -207,6 +318,17 @@ final class SetSlotCommand implements AutoCloseable {
             call.reply().ok();
         } else {
             begin(client, wish);
+        }
+    }
+
+    private void reverse(SlotCall call, @Nullable NodeCall client, Wish wish) {
+        condition.keyMoves().reverse(wish.slot());
+        if (client == null || client.inTransaction()) {
+            awaitReturningKeys();
+            call.reply().ok();
+        } else {
+            BlockedClient blocked = block(client);
+            inWorker(blocked, () -> answer(blocked, closeIfComplete(wish)));
         }
     }
 
@@ -277,21 +399,29 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    private void begin(NodeCall call, Wish wish) {
+    private BlockedClient block(NodeCall call) {
         if (worker.getQueue().remainingCapacity() == 0) {
             throw Errors.err("too many slots are being set, " + Output.Answer.TRY_AGAIN + " later");
         }
-        BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        return call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+    }
+
+    private void begin(NodeCall call, Wish wish) {
+        BlockedClient client = block(call);
         Consumer<Output.Answer> answering = wish.verb().equals("MIGRATING") && condition.writeQuorum()
                 ? asWrite(call.session(), client) : answer -> answer(client, answer);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
-        if (!mayLoseKeys && !news.hasReaders()) {
+        if (!mayLoseKeys && !news.hasReaders() && !condition.keyMoves().isReversed(wish.slot())) {
             CompletableFuture<Output.Answer> ordered = tellAndMake(wish);
             ordered.thenRun(Uncaught.reporting(() -> answering.accept(ordered.resultNow())));
             return;
         }
+        inWorker(client, () -> answering.accept(mayLoseKeys ? open(wish) : carryOut(wish)));
+    }
+
+    private void inWorker(BlockedClient client, Runnable task) {
         try {
-            worker.execute(() -> answering.accept(mayLoseKeys ? open(wish) : carryOut(wish)));
+            worker.execute(task);
         } catch (RejectedExecutionException _) {
             answer(client, GossipDriver.STOPPED);
         }
@@ -358,6 +488,9 @@ final class SetSlotCommand implements AutoCloseable {
     private CompletableFuture<Output.Answer> make(Wish wish) {
         String hold = "setslot-" + holds.incrementAndGet();
         boolean begins = wish.verb().equals("MIGRATING") && services.view().migratingTo(wish.slot()) == null;
+        if (wish.opens()) {
+            condition.keyMoves().forward(wish.slot());
+        }
         if (begins) {
             condition.keyMoves().begin(wish.slot());
         }
@@ -383,7 +516,7 @@ final class SetSlotCommand implements AutoCloseable {
             }
             long timeoutMs = wish.timeoutMs() == UNTIMED ? REPLICAS_MS : wish.timeoutMs();
             boolean confirmed = !news.hasReaders() || services.replicas().awaitAll(timeoutMs);
-            if (!confirmed && wish.timeoutMs() != UNTIMED) {
+            if ((!confirmed && wish.timeoutMs() != UNTIMED) || (wish.verb().equals(RECLAIM) && !awaitQuorum())) {
                 news.end(wish.change(), false);
                 return new Output.Answer(0, null, Errors.NO_REPLICAS.getMessage());
             }
@@ -400,6 +533,10 @@ final class SetSlotCommand implements AutoCloseable {
     /** Ends the requests that are running. When this method returns, their thread no longer uses the data. */
     @Override
     public void close() {
+        ReturningKeys keys = returning;
+        if (keys != null) {
+            keys.close();
+        }
         worker.close();
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class KeyMoves {
 
     private final Set<Integer> intact = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> reversed = ConcurrentHashMap.newKeySet();
     /** For each slot whose source was replaced, a client ID from that moment. */
     private final Map<Integer, Long> fences = new ConcurrentHashMap<>();
 
@@ -26,6 +27,23 @@ public final class KeyMoves {
     /** MIGRATE has sent keys that it could not remove here. */
     public void interrupt(int slot) {
         intact.remove(slot);
+    }
+
+    /**
+     * From now on, the keys of an open slot move to its owner. Neither node may create a key, because the other one may have it. The mark
+     * outlasts the open slot, so a request never sees the open slot without it.
+     */
+    public void reverse(int slot) {
+        reversed.add(slot);
+    }
+
+    /** The keys of a slot are about to move away from its owner. */
+    public void forward(int slot) {
+        reversed.remove(slot);
+    }
+
+    public boolean isReversed(int slot) {
+        return reversed.contains(slot);
     }
 
     /** An IMPORTING slot has another owner now. Later connections have a higher ID than {@code clientId}. */
@@ -40,6 +58,7 @@ public final class KeyMoves {
 
     void interruptAll() {
         intact.clear();
+        reversed.clear();
     }
 
     boolean isInterrupted(int slot) {

@@ -428,7 +428,7 @@ final class Admission {
         boolean local = command.name().equals("MIGRATE") || command.name().equals("CLUSTERSCAN");
         boolean whenDown = channel ? services.shardChannelsWhenDown() : services.readsWhenDown();
         Router.Terms terms = new Router.Terms(write, asking, channel || session.readOnly(), whenDown, local);
-        Route route = route(view, unit.slot(), terms, census -> {
+        Route route = route(view, unit.slot(), command, terms, census -> {
             if (!channel) {
                 new HeldKeys(services, session, unit.slot(), census).count(unit);
             }
@@ -453,12 +453,15 @@ final class Admission {
         }
         Router.Terms terms = new Router.Terms(
                 command.is(CommandFlag.WRITE), session.asking(), session.readOnly(), services.readsWhenDown(), false);
-        return route(view, slot, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
+        return route(view, slot, command, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
     }
 
-    private Route route(ClusterView view, int slot, Router.Terms terms, Consumer<KeyCensus> keys) {
-        Route route = Router.route(view, slot, terms, keys);
-        boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && view.migratingTo(slot) != null;
+    private Route route(ClusterView view, int slot, Command<NodeCall> command, Router.Terms terms, Consumer<KeyCensus> keys) {
+        boolean reversed = !view.settled() && condition.keyMoves().isReversed(slot);
+        boolean restores = reversed && command.is(CommandFlag.ASKING);
+        Route route = reversed ? Router.routeReversed(view, slot, terms, restores, keys) : Router.route(view, slot, terms, keys);
+        boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && !restores
+                && view.migratingTo(slot) != null;
         return changesLeftKeys && condition.freezesKeys(slot) ? new Route.Interrupted() : route;
     }
 

@@ -10,6 +10,7 @@ import io.granary.node.routing.Router;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -139,6 +140,11 @@ public final class ConfirmedReads {
             // a primary that has started without its data, or is about to become a replica
             answers.confirm(WriteLease.INVALID_TERM, end);
         }
+    }
+
+    /** As {@link #await(int, long)}, with a timeout. */
+    public boolean await(int term, long timeout, TimeUnit unit) {
+        return await(term, clock.nanos() + unit.toNanos(timeout));
     }
 
     /**

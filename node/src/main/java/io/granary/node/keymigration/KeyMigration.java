@@ -93,13 +93,15 @@ final class KeyMigration {
         target = kept != null ? kept : connect();
     }
 
-    /**
-     * How many replicas of the target are reachable and have completed their first sync; 0 if the target is not a node of this
-     * cluster.
-     */
-    private int replicasOfTarget() throws TransferException {
-        NodeView node = TargetFacts.member(services, transfer, target);
-        return node == null ? 0 : (int) services.view().get().replicasOf(node.id()).stream()
+    /** Whether this node imports the slot, and sends its keys back to the owner. */
+    private boolean returnsKeysTo(NodeView node) {
+        NodeView source = services.view().get().importingFrom(transfer.slot());
+        return source != null && source.id().equals(node.id());
+    }
+
+    /** How many replicas of a node are reachable and have completed their first sync. */
+    private int replicasOf(NodeView node) {
+        return (int) services.view().get().replicasOf(node.id()).stream()
                 .filter(each -> !each.isUnreachable() && each.offset() > 0).count();
     }
 
@@ -191,7 +193,11 @@ final class KeyMigration {
 
     private int send(int from, List<byte[]> sent) throws TransferException {
         greet();
-        targetReplicas = transfer.copy() ? 0 : replicasOfTarget();
+        NodeView member = transfer.copy() ? null : TargetFacts.member(services, transfer, target);
+        targetReplicas = member == null ? 0 : replicasOf(member);
+        if (member != null && returnsKeysTo(member)) {
+            services.condition().keyMoves().reverse(transfer.slot());
+        }
         preventOldValues();
         doubled = true;
         long bytes = 0;
@@ -217,7 +223,7 @@ final class KeyMigration {
         if (services.condition().writeQuorum() && services.view().get().migratingTo(transfer.slot()) != null) {
             target.discardAtClose();
             ConfirmedReads reads = services.reads().get();
-            if (!reads.await(reads.term(), services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(transfer.timeoutMs()))) {
+            if (!reads.await(reads.term(), transfer.timeoutMs(), TimeUnit.MILLISECONDS)) {
                 throw TransferException.unconfirmed();
             }
         }

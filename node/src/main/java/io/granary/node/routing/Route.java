@@ -55,6 +55,16 @@ public sealed interface Route {
         }
     }
 
+    /** No node runs the request at present: one of its keys is missing here, and may be about to return from another node. */
+    record Returning() implements Route {
+        public static final String REASON = "Keys of this slot are still on another node. If this persists, run 'granary fix'";
+
+        @Override
+        public String error(Addressing client) {
+            return "TRYAGAIN " + REASON;
+        }
+    }
+
     /** No node runs the request: the slot has no owner, or the cluster is down. */
     record Down(String text) implements Route {
         public static final Down UNBOUND = new Down("CLUSTERDOWN Hash slot not served");

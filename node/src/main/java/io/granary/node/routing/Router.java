@@ -128,6 +128,22 @@ public final class Router {
     }
 
     /**
+     * As {@link #route}, if the keys of an open slot move to its owner. Each of the two nodes serves only the keys that it has.
+     *
+     * @param restores whether the request delivers a key for MIGRATE
+     */
+    public static Route routeReversed(ClusterView view, int slot, Terms terms, boolean restores, Consumer<KeyCensus> keys) {
+        Route route = route(view, slot, terms, keys);
+        if (route instanceof Route.Ask) {
+            return restores ? new Route.Here(slot) : new Route.Returning();
+        }
+        NodeView owner = view.owner(slot);
+        boolean imported = route instanceof Route.Here && view.importingFrom(slot) != null && !terms.local() && !restores;
+        // the owner has redirected this client before the key returned
+        return imported && owner != null && census(keys).missing() > 0 ? new Route.Moved(slot, owner) : route;
+    }
+
+    /**
      * Decides where a client belongs that is blocked on keys of a slot. While the slot migrates, the client stays on this node,
      * although a new request might be redirected. Redis does the same (clusterRedirectBlockedClientIfNeeded).
      *

@@ -313,6 +313,9 @@ final class ScriptCalls {
     }
 
     private void requireHere(Route route) {
+        if (route instanceof Route.Returning) {
+            throw notNow(Route.Returning.REASON);
+        }
         if (route instanceof Route.Interrupted) {
             throw notNow(Route.Interrupted.REASON);
         }

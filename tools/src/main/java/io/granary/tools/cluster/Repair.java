@@ -204,6 +204,10 @@ public final class Repair {
         for (NodeReport holder : collect.holders()) {
             send(slot, holder, collect.owner());
         }
+        if (collect.opened().contains(collect.owner()) && !collect.holders().isEmpty()) {
+            // Granary has kept the slot open for these keys, and may not have noticed yet that they are back
+            close(slot, collect.owner());
+        }
         for (NodeReport opened : collect.opened()) {
             if (!opened.equals(collect.owner()) && !collect.holders().contains(opened)) {
                 close(slot, opened);

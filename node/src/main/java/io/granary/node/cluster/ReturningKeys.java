@@ -1,0 +1,153 @@
+package io.granary.node.cluster;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
+import io.granary.node.condition.KeyMoves;
+import io.granary.node.fault.NodeThreads;
+import io.granary.node.log.NodeLog;
+import io.granary.node.network.NodeConnection;
+import io.granary.node.network.NodeConnector;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a slot of this primary open while another node, the holder, still has keys of it, and closes the slot when they have arrived.
+ *
+ * <p>PROBLEM. {@code redis-cli --cluster fix} gives a half-migrated slot to the node with the most keys, closes it there, and only then
+ * moves the other keys. In between, the owner would report these keys as missing, and create them again.
+ *
+ * <p>RULE. The owner acknowledges these commands, but the slot stays MIGRATING to the holder, and the migration is {@linkplain
+ * KeyMoves#reverse reversed}. The owner polls the holder with commands that Redis and Valkey know, too. Only the open slot survives a
+ * restart or a failover, which leaves an ordinary interrupted migration.
+ */
+final class ReturningKeys implements AutoCloseable {
+
+    private static final long MIN_POLL_MS = 10;
+    private static final long MAX_POLL_MS = 1000;
+    /** The result of a poll that has no answer yet. */
+    private static final long UNKNOWN = -1;
+
+    private final Supplier<ClusterView> view;
+    private final KeyMoves moves;
+    private final NodeConnector connector;
+    private final IntConsumer close;
+    private final NodeLog log;
+    private final ExecutorService poller;
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+
+    /** @param close closes a slot whose holder has no keys left, and returns when it has */
+    ReturningKeys(
+            Supplier<ClusterView> view, KeyMoves moves, NodeConnector connector, IntConsumer close, NodeLog log, NodeThreads threads) {
+        this.view = view;
+        this.moves = moves;
+        this.connector = connector;
+        this.close = close;
+        this.log = log;
+        poller = threads.vital().serial("returning-keys");
+    }
+
+    /** Whether the holder of a slot may still have keys. Not for an event loop. */
+    boolean areAwaited(int slot) {
+        try (Holders holders = new Holders()) {
+            return holders.keysOf(slot) != 0;
+        }
+    }
+
+    /** Polls the holders until each reversed slot is closed. Returns at once. */
+    void watch() {
+        if (!awaitedSlots().isEmpty() && scheduled.compareAndSet(false, true)) {
+            try {
+                poller.execute(this::poll);
+            } catch (RejectedExecutionException _) {
+                // the node stops
+            }
+        }
+    }
+
+    private List<Integer> awaitedSlots() {
+        ClusterView now = view.get();
+        return now.migrating().keySet().stream().filter(slot -> now.isMine(slot) && moves.isReversed(slot)).toList();
+    }
+
+    /** Polls often while keys arrive, and backs off while no tool moves them. */
+    private void poll() {
+        scheduled.set(false);
+        long pauseMs = MIN_POLL_MS;
+        long before = 0;
+        try (Holders holders = new Holders()) {
+            for (List<Integer> slots = awaitedSlots(); !slots.isEmpty() && !poller.isShutdown(); slots = awaitedSlots()) {
+                long left = 0;
+                for (int slot : slots) {
+                    long keys = holders.keysOf(slot);
+                    left += keys;
+                    if (keys == 0) {
+                        close.accept(slot);
+                    }
+                }
+                pauseMs = left == before ? Math.min(pauseMs + 1 + (pauseMs / 10), MAX_POLL_MS) : MIN_POLL_MS;
+                before = left;
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
+            }
+        }
+    }
+
+    /** The connections of one thread. */
+    private final class Holders implements AutoCloseable {
+
+        private final Map<NodeId, NodeConnection> connections = new HashMap<>();
+
+        long keysOf(int slot) {
+            ClusterView now = view.get();
+            NodeView holder = now.migratingTo(slot);
+            // a primary joins another shard only without keys
+            if (holder == null || now.myself().id().equals(holder.primary())) {
+                return 0;
+            }
+            try {
+                return holder.isUnreachable() ? UNKNOWN : count(holder, slot);
+            } catch (IOException failure) {
+                NodeConnection broken = connections.remove(holder.id());
+                if (broken != null) {
+                    broken.close();
+                }
+                if (failure instanceof NodeConnection.Refusal refusal && refusal.kind().concernsLogin()) {
+                    log.warning("Closing slot " + slot + " although " + holder.address() + " may have keys of it: " + refusal.text());
+                    return 0;
+                }
+                return UNKNOWN;
+            }
+        }
+
+        private long count(NodeView holder, int slot) throws IOException {
+            if (!connections.containsKey(holder.id())) {
+                connections.put(holder.id(), connector.open(holder));
+            }
+            NodeConnection connection = Objects.requireNonNull(connections.get(holder.id()));
+            // a holder that has just restarted may lack keys that its replica has
+            return connection.order("CLUSTER", "INFO").contains("cluster_state:ok")
+                    ? Long.parseLong(connection.order("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot))) : UNKNOWN;
+        }
+
+        @Override
+        public void close() {
+            connections.values().forEach(NodeConnection::close);
+        }
+    }
+
+    @Override
+    public void close() {
+        poller.shutdownNow();
+        poller.close();
+    }
+}

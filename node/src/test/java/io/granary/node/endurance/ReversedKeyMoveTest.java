@@ -1,0 +1,170 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.endurance.DurableCluster.SLOT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+
+/**
+ * Sends the commands with which {@code redis-cli --cluster fix} repairs a slot that has half moved from P1 to P2. It gives the slot to the
+ * node with the most keys before it moves the others. No node may report a key as missing after any command.
+ */
+@Tag("system")
+class ReversedKeyMoveTest {
+
+    private static final String NUMBER = Integer.toString(SLOT);
+    private static final String MOVED = "{b}moved";
+    private static final String LEFT = "{b}left";
+
+    private DurableCluster cluster;
+    private JvmNode p1;
+    private JvmNode p2;
+
+    private void start(String quorum) {
+        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, "--cluster-write-quorum", quorum, "--cluster-linearizable-reads", "no");
+        p1 = cluster.p1;
+        p2 = cluster.p2;
+        cluster.newReplica("R1", p1);
+        cluster.newReplica("R2", p2);
+        cluster.awaitCountedReplicas();
+        KeyByKeyMove move = new KeyByKeyMove(cluster, p1, p2);
+        assertThat(p1.accepts("MSET", MOVED, "100", LEFT, "100") && move.opens()).isTrue();
+        assertThat(move.migrate(List.of(MOVED))).isEqualTo("OK");
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void theSourceGetsItsKeysBack() throws IOException {
+        start("no");
+        fix(p1, p2, MOVED);
+    }
+
+    @Simulated
+    void theSourceGetsItsKeysBackWithAWriteQuorum() throws IOException {
+        start("majority");
+        fix(p1, p2, MOVED);
+    }
+
+    @Simulated
+    void theTargetTakesTheSlotBeforeItsKeys() throws IOException {
+        start("no");
+        fix(p2, p1, LEFT);
+    }
+
+    @Simulated
+    void theTargetTakesTheSlotBeforeItsKeysWithAWriteQuorum() throws IOException {
+        start("majority");
+        fix(p2, p1, LEFT);
+    }
+
+    @Simulated
+    void theSuccessorOfTheNewOwnerStillKnowsWhereTheOtherKeysAre() throws IOException {
+        start("majority");
+        JvmNode r2 = cluster.replicaOf(p2);
+        assign(p2, p1, LEFT);
+        p2.kill(false);
+        cluster.await("R2 serves", () -> r2.ask("GET", MOVED).equals("100"));
+        assertThat(r2.ask("GET", LEFT)).startsWith("ASK ");
+
+        p2.start();
+        cluster.await("P1 knows R2", () -> p1.view().importingFrom(SLOT).id().equals(r2.id()));
+        fix(r2, p1, LEFT);
+    }
+
+    /** The client has got its redirect before the repair began. */
+    @Simulated
+    void aLateClientDoesNotCreateAKeyThatHasReturned() throws IOException {
+        start("no");
+        assign(p1, p2, MOVED);
+        send(p2, p1, MOVED);
+        try (Connection late = Connection.to(p2.port())) {
+            late.ask("ASKING");
+            assertThat(late.ask("INCR", MOVED).text()).startsWith("MOVED ");
+        }
+    }
+
+    @Simulated
+    void aReversedMigrationCanBeResumed() {
+        start("no");
+        tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
+        assertThat(p1.ask("SET", "{b}new", "1")).startsWith("TRYAGAIN ");
+        assertThat(p1.ask("EVAL", "return redis.call('INCR', '" + MOVED + "')", "1", LEFT)).startsWith("TRYAGAIN ");
+        assertThat(p1.ask("INCR", LEFT)).isEqualTo("101");
+
+        KeyByKeyMove move = new KeyByKeyMove(cluster, p1, p2);
+        assertThat(move.opens()).isTrue();
+        assertThat(p1.ask("GET", MOVED)).startsWith("ASK ");
+        assertThat(move.ends()).isTrue();
+        assertThat(p2.ask("GET", LEFT)).isEqualTo("101");
+    }
+
+    @Simulated
+    void onlyTheOperatorGivesUpTheKeysOfAFailedTarget() {
+        start("no");
+        tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
+        List<JvmNode> shard = List.of(p2, cluster.replicaOf(p2));
+        DurableCluster.fail(shard, false);
+        cluster.awaitAbsenceOf(shard);
+        assertThat(p1.view().migrating()).containsOnlyKeys(SLOT);
+
+        assertThat(p1.accepts("CLUSTER", "SETSLOT", NUMBER, "STABLE")).isTrue();
+        assertThat(p1.view().migrating()).isEmpty();
+    }
+
+    private void fix(JvmNode owner, JvmNode holder, String key) throws IOException {
+        assign(owner, holder, key);
+        send(holder, owner, key);
+        tell(holder, key, "SETSLOT", NUMBER, "STABLE");
+        tell(holder, key, "SETSLOT", NUMBER, "NODE", owner.id().hex());
+        tell(cluster.p3, key, "SETSLOT", NUMBER, "NODE", owner.id().hex());
+        cluster.awaitWhole();
+        assertThat(List.of(owner.ask("INCR", MOVED), owner.ask("INCR", LEFT), owner.ask("INCR", "{b}new")))
+                .containsExactly("101", "101", "1");
+        cluster.awaitEqualReplicas();
+        DurableCluster.requireNoLoggedFault();
+    }
+
+    private void assign(JvmNode owner, JvmNode holder, String key) throws IOException {
+        tell(owner, key, "SETSLOT", NUMBER, "STABLE");
+        try (Connection tool = Connection.to(owner.port())) {
+            tool.ask("MULTI");
+            tool.ask("CLUSTER", "DELSLOTS", NUMBER);
+            tool.ask("CLUSTER", "ADDSLOTS", NUMBER);
+            tool.ask("CLUSTER", "BUMPEPOCH");
+            assertThat(tool.ask("EXEC").items().get(1).text()).isEqualTo("OK");
+        }
+        assertNotHidden(key);
+        tell(holder, key, "DELSLOTS", NUMBER);
+        tell(holder, key, "SETSLOT", NUMBER, "NODE", owner.id().hex());
+        tell(holder, key, "SETSLOT", NUMBER, "IMPORTING", owner.id().hex());
+    }
+
+    private void send(JvmNode holder, JvmNode owner, String key) {
+        assertThat(holder.ask("MIGRATE", "127.0.0.1", Integer.toString(owner.port()), "", "0", "60000", "KEYS", key)).isEqualTo("OK");
+    }
+
+    private void tell(JvmNode node, String key, String... words) {
+        assertThat(node.ask(Stream.concat(Stream.of("CLUSTER"), Stream.of(words)).toArray(String[]::new))).isEqualTo("OK");
+        assertNotHidden(key);
+    }
+
+    /** Checks at once, and when gossip has spread the change. */
+    private void assertNotHidden(String key) {
+        for (int pauseMs : new int[] {0, 300}) {
+            Pause.ms(pauseMs);
+            cluster.running().forEach(node -> assertThat(node.ask("EXISTS", key)).as("%s at %s", key, node).isNotEqualTo("0"));
+        }
+    }
+}
