@@ -339,7 +339,9 @@ final class OperatorCommands {
             return request instanceof OperatorRequest.SetSlotNode set && state.node(set.owner()) != state.myself ? KNOWN : OK;
         }
         moves.apply(request);
-        ignoredClaims.settled(request.slot());
+        if (!(request instanceof OperatorRequest.Reopen)) {
+            ignoredClaims.settled(request.slot());
+        }
         return OK;
     }
 

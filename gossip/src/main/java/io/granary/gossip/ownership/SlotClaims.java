@@ -131,9 +131,9 @@ public final class SlotClaims {
     }
 
     /**
-     * The slots that gossip may change. A slot that is being imported stays with its owner, or with the owner's successor in its shard. The
-     * replicas of the importing node learn from that node that the slot has arrived. If the source has joined this shard, this node must
-     * learn of any other owner ({@link Reclaims}).
+     * The slots that gossip may change. Only the source's shard can claim a slot that is being imported. The replicas of the importing
+     * node learn from that node that the slot has arrived. If the source has joined this shard, this node must learn of any other owner
+     * ({@link Reclaims}).
      */
     private SlotSet changeable(SlotSet slots, Node claimer) {
         if (state.open.importing.isEmpty() || claimer == state.myself.primary) {
@@ -141,7 +141,7 @@ public final class SlotClaims {
         }
         return slots.filter(slot -> {
             Node source = state.open.importing.get(slot);
-            return source == null || state.hasJoined(source) || (source == state.owner(slot) && source.shard().equals(claimer.shard()));
+            return source == null || state.hasJoined(source) || source.shard().equals(claimer.shard());
         });
     }
 

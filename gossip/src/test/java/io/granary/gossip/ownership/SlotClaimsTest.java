@@ -180,6 +180,18 @@ final class SlotClaimsTest {
     }
 
     @Test
+    void aSlotThatIsReopenedBetweenDelslotsAndAddslotsStillIgnoresItsFormerOwner() {
+        claims(a, 3, SlotSet.of(7, 8));
+        subject.ask(new OperatorRequest.DelSlots(new int[] {7}));
+        assertEquals("OK", subject.ask(new OperatorRequest.Reopen(7, a.id.hex())));
+        a.ping();
+        assertEquals("OK", subject.ask(new OperatorRequest.AddSlots(new int[] {7})));
+        a.ping();
+        assertTrue(subject.view.isMine(7));
+        assertEquals(a.id, subject.view.migratingTo(7).id());
+    }
+
+    @Test
     void aSlotThatItsOwnerGivesUpStaysUntilAnotherNodeClaimsIt() {
         claims(a, 9, SlotSet.of(1, 2));
         claims(a, 9, SlotSet.of(1));

@@ -159,7 +159,7 @@ class ClassicMoveStoriesTest extends ThreeShards {
             }
             cli.destroyForcibly().onExit().join();
             succeeded(victim == Victim.SOURCE ? from : victim == Victim.TARGET ? to : null);
-            // fix assigns a slot to its new owner before that has all keys: an increment in between would start at zero
+            // a key may be on both sides, and fix may serve the target's older copy until the operator has removed it
             load.pauseFor(this::fix);
             long soFar = load.count();
             assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > soFar + 60)).isTrue();

@@ -46,8 +46,12 @@ public final class RedisTools {
 
     /** Begins to run redis-cli, which is told yes if it asks; what it prints goes to a file. */
     static Process start(Path out, String... arguments) throws IOException {
+        return start(Programs.find("redis-cli"), out, arguments);
+    }
+
+    private static Process start(Path cli, Path out, String... arguments) throws IOException {
         List<String> words = new ArrayList<>(List.of(arguments));
-        words.addFirst(Programs.find("redis-cli").toString());
+        words.addFirst(cli.toString());
         Process process = new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(out.toFile()).start();
         try (OutputStream answers = process.getOutputStream()) {
             answers.write("yes\n".getBytes(StandardCharsets.US_ASCII));
@@ -59,17 +63,22 @@ public final class RedisTools {
 
     /** Runs redis-cli and returns all it prints, without colours; it must end well. */
     public static String cli(Path folder, String... arguments) throws IOException {
-        return run(folder, true, arguments);
+        return cliOf(Programs.find("redis-cli"), folder, arguments);
+    }
+
+    /** As {@link #cli}, with another release of redis-cli, or with valkey-cli. */
+    static String cliOf(Path cli, Path folder, String... arguments) throws IOException {
+        return run(cli, folder, true, arguments);
     }
 
     /** As {@link #cli}, however it ends. */
     static String printed(Path folder, String... arguments) throws IOException {
-        return run(folder, false, arguments);
+        return run(Programs.find("redis-cli"), folder, false, arguments);
     }
 
-    private static String run(Path folder, boolean well, String... arguments) throws IOException {
+    private static String run(Path cli, Path folder, boolean well, String... arguments) throws IOException {
         Path out = Files.createTempFile(folder, "redis-cli", ".out");
-        Process process = start(out, arguments);
+        Process process = start(cli, out, arguments);
         try {
             if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
