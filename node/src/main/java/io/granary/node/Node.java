@@ -138,7 +138,7 @@ public final class Node implements Server {
                 loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration, surroundings.memory());
         ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients),
                 new LastReplies(listener, clients.registry(), entrances, loops, base.clock()));
-        problems = new NodeProblems(parts, files, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
+        problems = new NodeProblems(parts, files, services, loops, standalone, this::standalonePorts);
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);

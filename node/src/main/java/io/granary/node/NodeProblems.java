@@ -1,13 +1,12 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterView;
-import io.granary.node.client.ReplyGate;
-import io.granary.node.client.WriteLease;
 import io.granary.node.cluster.Cluster;
 import io.granary.node.cluster.ClusterProblems;
 import io.granary.node.cluster.FileProblems;
 import io.granary.node.cluster.PeerLogins;
 import io.granary.node.condition.ProcessProblems;
+import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.StalledLoops;
@@ -29,7 +28,7 @@ final class NodeProblems {
     private final Problems problems;
 
     /** @param standalonePorts how many standalone servers have a port here at present */
-    NodeProblems(Parts node, NodeFiles files, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone,
+    NodeProblems(Parts node, NodeFiles files, DispatchServices services, EventLoops loops, StandaloneServers standalone,
             IntSupplier standalonePorts) {
         Foundation base = node.base();
         Copies copies = node.copies();
@@ -39,7 +38,8 @@ final class NodeProblems {
                 cluster, copies.replication(), node.peers().nodes(), node.clients().access().users(), base.tls(), base.configuration(),
                 base.threads(), standalonePorts);
         ReplicationProblems replication = new ReplicationProblems(
-                copies.replication(), copies.replicas(), gate, cluster::viewIfPresent, base.condition(), keyspace, base.configuration());
+                copies.replication(), copies.replicas(), services.gate(), cluster::viewIfPresent, services.reads()::areLinearizable,
+                keyspace, base.configuration());
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(
                         base.condition(), keyspace, Storage.limitMax(node.storage().memory()), node.clients().busyScripts(),
@@ -49,7 +49,7 @@ final class NodeProblems {
                         base.condition(), base.clock(), copies.persistence(), copies.appendOnlyFile(), cluster, copies.replicas(),
                         replication::refusesAllReads),
                 node.storage().memoryGuard()::report, replication,
-                new ClusterProblems(cluster, lease, base.condition(), base.configuration()),
+                new ClusterProblems(cluster, services.lease(), base.condition(), services.reads()::areLinearizable, base.configuration()),
                 report -> standalone.report(report, standalonePorts.getAsInt()), logins,
                 new CertificateProblems(base.tls(), base.clock()),
                 node.peers().agreement()::report, node.peers().agreement().promise()));

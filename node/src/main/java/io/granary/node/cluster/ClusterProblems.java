@@ -27,6 +27,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Reports this node's cluster problems: why it or another node serves no clients, and which nodes and slots are unhealthy. */
@@ -35,9 +36,13 @@ public final class ClusterProblems implements ProblemSource {
     private final Cluster cluster;
     private final WriteLease lease;
     private final NodeCondition condition;
+    private final BooleanSupplier linearizable;
     private final BooleanSetting readsWhenDown;
 
-    public ClusterProblems(Cluster cluster, WriteLease lease, NodeCondition condition, Configuration configuration) {
+    /** @param linearizable whether reads need the lease now */
+    public ClusterProblems(
+            Cluster cluster, WriteLease lease, NodeCondition condition, BooleanSupplier linearizable, Configuration configuration) {
+        this.linearizable = linearizable;
         this.cluster = cluster;
         this.lease = lease;
         this.condition = condition;
@@ -111,21 +116,21 @@ public final class ClusterProblems implements ProblemSource {
         if (lost != null) {
             List<String> unreachable = addresses(view.nodes().stream()
                     .filter(node -> node.isUnreachable() && lost.members().contains(node.id())));
-            // a primary that waits for its replica counts as failed, but still renews the leases of the others
-            report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(lease.leads() && !lease.isMissed()),
-                    "serves no client, because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
+            report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(),
+                    refusal() + ", because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
                     .with(unreachable));
         }
         if (diagnostics.behind()) {
             report.addForOwnSlots(awaiting(known(view, diagnostics.awaited().stream()).toList()));
         } else if (lost == null && diagnostics.confirming()) {
-            report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
-                    "serves no client before a majority of the " + noun + " has confirmed its slots"));
+            report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(),
+                    refusal() + " before a majority of the " + noun + " has confirmed its slots"));
         } else if (view.ok() && lease.leads() && (diagnostics.contested() || lease.isMissed())) {
             // the contest is resolved when the other nodes of the shard report that they have not won
             Stream<NodeView> awaited = view.nodes().stream().filter(node -> node.isUnreachable()
                     && (voters.ids().contains(node.id()) || (diagnostics.contested() && node.shard().equals(view.myself().shard()))));
-            (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
+            (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE,
+                    withoutWrites(linearizable.getAsBoolean()),
                     "confirms no write, because " + (diagnostics.contested() ? "a replica has received votes, and may have replaced it"
                             : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));
         }
@@ -137,10 +142,10 @@ public final class ClusterProblems implements ProblemSource {
                 + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
                 + ", which may have more data";
         if (absent.isEmpty() && !awaited.isEmpty() && awaited.stream().allMatch(node -> node.is(NodeFlag.NOFAILOVER))) {
-            return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), cause + ", but cluster-replica-no-failover forbids an election")
+            return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(), cause + ", but cluster-replica-no-failover forbids an election")
                     .fact("successor", Collections.max(awaited, Comparator.comparingLong(NodeView::offset)).id().hex());
         }
-        return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), cause).with(absent);
+        return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(), cause).with(absent);
     }
 
     /** The slots that no node serves. With {@code cluster-require-full-coverage}, they stop the slots of this node, too. */
@@ -160,7 +165,7 @@ public final class ClusterProblems implements ProblemSource {
 
     private void unserved(ProblemReport report, ClusterView view, Problem problem) {
         SlotSet stopped = view.ok() ? SlotSet.EMPTY : view.ownedBy(view.myself());
-        if (stopped.isEmpty() || whenDown(true) == Effect.NO_SERVICE) {
+        if (stopped.isEmpty() || whenDown() == Effect.NO_SERVICE) {
             report.add(problem.in(problem.slots().plus(stopped)));
         } else {
             report.add(problem);
@@ -168,13 +173,17 @@ public final class ClusterProblems implements ProblemSource {
         }
     }
 
-    private Effect whenDown(boolean hasLease) {
-        return readsWhenDown.value() && (hasLease || !condition.linearizable()) ? Effect.NO_WRITES : Effect.NO_SERVICE;
+    private Effect whenDown() {
+        return readsWhenDown.value() ? Effect.NO_WRITES : Effect.NO_SERVICE;
+    }
+
+    private String refusal() {
+        return readsWhenDown.value() ? "accepts no write" : "serves no client";
     }
 
     /** A linearizable read waits for the lease and for held slots, as a write does. */
-    private Effect withoutWrites() {
-        return condition.linearizable() ? Effect.NO_SERVICE : Effect.NO_WRITES;
+    private static Effect withoutWrites(boolean readsWait) {
+        return readsWait ? Effect.NO_SERVICE : Effect.NO_WRITES;
     }
 
     private void handOvers(ProblemReport report, ClusterView view) {
@@ -182,7 +191,7 @@ public final class ClusterProblems implements ProblemSource {
         if (!open.frozen().isEmpty()) {
             List<String> others = addresses(known(view, Stream.concat(open.grants().stream().map(HandOvers.Grant::target),
                     open.imports().stream().filter(each -> each.slots().intersects(open.frozen())).map(HandOvers.Import::source))));
-            report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, withoutWrites(),
+            report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, withoutWrites(condition.linearizable()),
                     "delays writes to " + counted(open.frozen()) + " until their move"
                             + (others.isEmpty() ? "" : " with " + String.join(" and ", others)) + " is decided").in(open.frozen())
                     .with(others));

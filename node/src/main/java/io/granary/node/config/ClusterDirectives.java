@@ -41,7 +41,8 @@ final class ClusterDirectives {
                             + "voters unchanged.").fixed().effective(),
             flag("cluster-require-full-coverage", true, "Refuses commands if any slot is not served.").effective(),
             flag("cluster-allow-reads-when-down", false,
-                    "Lets a node serve reads for its own slots while the cluster is down.").effective(),
+                    "Lets a node serve reads for its own slots while the cluster is down. They may be stale, even with "
+                            + "`cluster-promise`.").effective(),
             flag("cluster-allow-pubsubshard-when-down", true,
                     "Serves sharded pub/sub while the cluster is down.").effective(),
             flag("cluster-keyspace-events", false,

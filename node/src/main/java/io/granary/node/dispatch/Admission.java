@@ -326,7 +326,7 @@ final class Admission {
      * can still be redirected if this node hands over meanwhile.
      */
     private boolean readsWithLease(long flags) {
-        return (flags & CommandFlag.READONLY.bit()) != 0 && condition.linearizable() && services.lease().leads();
+        return (flags & CommandFlag.READONLY.bit()) != 0 && services.reads().areLinearizable() && services.lease().leads();
     }
 
     /** Refuses unknown commands and wrong numbers of arguments. */

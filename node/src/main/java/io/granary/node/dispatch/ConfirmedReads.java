@@ -12,6 +12,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-write-quorum} this
@@ -33,6 +34,8 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>REFUSALS. Replies that cannot be confirmed are replaced together. They become TRYAGAIN only if none of their requests had an effect
  * ({@link Unit#isRepeatable}), and UNCONFIRMED otherwise.
+ *
+ * <p>THE EXCEPTION. With {@code cluster-allow-reads-when-down}, a read that would get CLUSTERDOWN is served without a confirmation.
  */
 public final class ConfirmedReads {
 
@@ -49,8 +52,13 @@ public final class ConfirmedReads {
     private final NodeCondition condition;
     private final Clock clock;
     private final boolean clustered;
+    private final BooleanSupplier allowsStaleReads;
 
-    ConfirmedReads(UnitLog log, WriteLease lease, ReplyGate gate, NodeCondition condition, Clock clock, boolean clustered) {
+    /** @param allowsStaleReads whether the cluster is down, and {@code cluster-allow-reads-when-down} is set */
+    ConfirmedReads(
+            UnitLog log, WriteLease lease, ReplyGate gate, NodeCondition condition, Clock clock, boolean clustered,
+            BooleanSupplier allowsStaleReads) {
+        this.allowsStaleReads = allowsStaleReads;
         this.log = log;
         this.lease = lease;
         this.gate = gate;
@@ -89,14 +97,19 @@ public final class ConfirmedReads {
         if ((unit.flags() & Admission.WRITES) != 0 && condition.writeQuorum()) {
             answers.logged(end);
         }
-        if ((unit.has(CommandFlag.READONLY) || unit.isTransaction()) && condition.linearizable()) {
+        if ((unit.has(CommandFlag.READONLY) || unit.isTransaction()) && areLinearizable()) {
             confirm(answers, answers.term(), end);
         }
     }
 
     /** Whether the replies to writes, or those to reads, wait until what they show is confirmed. */
     public boolean applies(boolean write) {
-        return (write && condition.writeQuorum()) || condition.linearizable();
+        return write ? condition.writeQuorum() || condition.linearizable() : areLinearizable();
+    }
+
+    /** Whether reads need the lease and the confirmation of what they show now. */
+    public boolean areLinearizable() {
+        return condition.linearizable() && !allowsStaleReads.getAsBoolean();
     }
 
     /** Whether a command would see changes that are not in the log yet, as DBSIZE does. A linearizable read takes all locks for it. */

@@ -94,7 +94,7 @@ public final class DispatchServices {
         this.condition = condition;
         this.lease = new WriteLease(clock);
         this.gate = new ReplyGate(lease);
-        this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered());
+        this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered(), this::allowsStaleReads);
         this.pops = new PopDelivery(log, condition, configuration);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;
@@ -277,6 +277,10 @@ public final class DispatchServices {
 
     boolean readsWhenDown() {
         return readsWhenDown.value();
+    }
+
+    private boolean allowsStaleReads() {
+        return readsWhenDown() && keyspace.clustered() && (lease.abandoned() || !view().ok());
     }
 
     /** Whether a client may use DEBUG. {@code local} tells whether the client runs on this machine. */

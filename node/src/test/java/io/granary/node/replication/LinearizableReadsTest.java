@@ -67,14 +67,48 @@ class LinearizableReadsTest {
     void aReplacedPrimaryShowsNoOldValue() {
         assertThat(ask(primary, "SET", KEY, "old")).isEqualTo("OK");
         // otherwise the node would refuse reads only because it finds the cluster down
-        assertThat(ask(primary, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-node-timeout", "20000")).isEqualTo("OK");
 
         cluster.isolate(primary);
         await().until(() -> ask(replica, "SET", KEY, "new").equals("OK"));
 
+        assertThat(primary.view().ok()).isTrue();
         assertThat(ask(primary, "GET", KEY)).startsWith("CLUSTERDOWN");
         assertThat(ask(primary, "KEYS", "*")).startsWith("CLUSTERDOWN");
         assertThat(ask(replica, "GET", KEY)).isEqualTo("new");
+    }
+
+    @Simulated
+    @Tag("system")
+    void aPrimaryThatAllowsReadsWhenDownServesThemWithoutItsMajorityAndItsReplica() {
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
+        assertThat(ask(primary, "SET", KEY, "value")).isEqualTo("OK");
+
+        cluster.isolate(primary);
+        assertThat(ask(primary, "SET", KEY, "value")).startsWith("UNCONFIRMED");
+        await().until(() -> !primary.view().ok());
+
+        assertThat(ask(primary, "GET", KEY)).isEqualTo("value");
+        assertThat(ask(primary, "DBSIZE")).isEqualTo("1");
+        assertThat(ask(primary, "EVAL_RO", "return redis.call('GET', KEYS[1])", "1", KEY)).isEqualTo("value");
+        assertThat(ask(primary, "SET", KEY, "other")).startsWith("CLUSTERDOWN");
+        try (Connection operator = Connection.raw(primary.port())) {
+            assertThat(operator.cli("PROBLEMS")).contains("no-majority", "no-writes").doesNotContain("no-service", "serves no client");
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void aReadThatIsAllowedWhenDownIsServedWhenItsWaitForTheLeaseEnds() {
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
+        assertThat(ask(primary, "SET", KEY, "old")).isEqualTo("OK");
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-node-timeout", "20000")).isEqualTo("OK");
+
+        cluster.isolate(primary);
+        await().until(() -> ask(replica, "SET", KEY, "new").equals("OK"));
+
+        assertThat(primary.view().ok()).isTrue();
+        assertThat(ask(primary, "GET", KEY)).isEqualTo("old");
     }
 
     @Simulated

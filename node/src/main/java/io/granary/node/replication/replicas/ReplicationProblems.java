@@ -4,7 +4,6 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ReplyGate;
-import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.network.PeerRefusal;
@@ -21,6 +20,7 @@ import io.granary.node.system.HumanBytes;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -33,21 +33,24 @@ public final class ReplicationProblems implements ProblemSource {
     private final Supplier<@Nullable ClusterView> cluster;
     private final Replication replication;
     private final Replicas replicas;
-    private final NodeCondition condition;
+    private final BooleanSupplier linearizable;
     private final Keyspace keyspace;
     private final LongSetting replicasWanted;
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    /** @param cluster supplies null outside a cluster */
+    /**
+     * @param cluster supplies null outside a cluster
+     * @param linearizable whether reads need a confirmation now
+     */
     public ReplicationProblems(
             Replication replication, Replicas replicas, ReplyGate gate, Supplier<@Nullable ClusterView> cluster,
-            NodeCondition condition, Keyspace keyspace, Configuration configuration) {
+            BooleanSupplier linearizable, Keyspace keyspace, Configuration configuration) {
         this.replication = replication;
         this.replicas = replicas;
         this.gate = gate;
         this.cluster = cluster;
-        this.condition = condition;
+        this.linearizable = linearizable;
         this.keyspace = keyspace;
         history = replicas.history();
         replicasWanted = configuration.number("min-replicas-to-write");
@@ -85,7 +88,7 @@ public final class ReplicationProblems implements ProblemSource {
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
             boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
-                    : shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
+                    : shortfall.unconfirmed() && linearizable.getAsBoolean() ? " and the reads of slots with an unconfirmed write" : "";
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
                     "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
@@ -113,7 +116,7 @@ public final class ReplicationProblems implements ProblemSource {
 
     /** A linearizable read needs the last change of its slot on the disk and at the replicas. */
     public boolean refusesAllReads() {
-        return condition.linearizable() && !isAnySlotConfirmed();
+        return linearizable.getAsBoolean() && !isAnySlotConfirmed();
     }
 
     /** Without a connected replica, no part of the log is confirmed, however old it is. */
