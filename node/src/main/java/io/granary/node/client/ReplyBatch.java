@@ -16,6 +16,8 @@ public final class ReplyBatch {
     private boolean writes;
     /** Whether the replies need the lease and a safe log, as those to writes always do. */
     private boolean confirms;
+    /** Whether one of the replies that need a confirmation does not acknowledge a flush. */
+    private boolean beyondFlushes;
     /** Whether a request may have had an effect, so that a client must not repeat it. */
     private boolean effects;
     /** Whether the replies may have to wait: until they are confirmed, or because they show changes that are not in the file. */
@@ -51,6 +53,7 @@ public final class ReplyBatch {
         loggedTo = Math.max(loggedTo, other.loggedTo);
         writes |= other.writes;
         confirms |= other.confirms;
+        beyondFlushes |= other.beyondFlushes;
         waits |= other.waits;
     }
 
@@ -59,6 +62,7 @@ public final class ReplyBatch {
         count = 0;
         writes = false;
         confirms = false;
+        beyondFlushes = false;
         effects = false;
         waits = false;
         immediate = false;
@@ -81,8 +85,14 @@ public final class ReplyBatch {
 
     /** The replies acknowledge a write. */
     public void acknowledgeWrite() {
+        acknowledgeWrite(false);
+    }
+
+    /** @param flush whether the write removes all data, which needs no majority */
+    public void acknowledgeWrite(boolean flush) {
         writes = true;
         confirms = true;
+        beyondFlushes |= !flush;
         waits = true;
     }
 
@@ -90,6 +100,7 @@ public final class ReplyBatch {
     public void confirm(int leaseTerm, long offset) {
         term = leaseTerm;
         confirms = true;
+        beyondFlushes = true;
         waits = true;
         logged(offset);
     }
@@ -136,6 +147,10 @@ public final class ReplyBatch {
 
     boolean needsConfirmation() {
         return confirms;
+    }
+
+    boolean confirmsOnlyFlushes() {
+        return !beyondFlushes;
     }
 
     /** Whether the lease was valid after the requests had arrived. Writes do not run otherwise. */

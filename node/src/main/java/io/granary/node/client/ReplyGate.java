@@ -172,9 +172,16 @@ public final class ReplyGate {
     /**
      * As {@link #verdict(int, long)}. A planned failover confirms only replies whose requests had arrived while the lease was valid.
      * Otherwise the successor may have been elected before, while this node was stalled, and have acknowledged other writes.
+     *
+     * <p>A flush that cannot be confirmed succeeds if its wait for the lease times out, like a flush that arrives without a lease. An
+     * operator could not otherwise empty the last node of a cluster.
      */
     Verdict verdict(WithheldReplies replies) {
         Verdict verdict = verdict(replies.term(), replies.offset(), replies.outlastTimeouts());
+        if (verdict instanceof Verdict.Refuse && replies.confirmOnlyFlushes() && replies.term() == lease.term()
+                && !holdsLease(replies.term()) && isInFile(replies.offset())) {
+            return lease.abandoned() ? new Verdict.Send() : new Verdict.Wait();
+        }
         return !replies.hadLease() && lease.isKept(replies.term()) ? new Verdict.Refuse(Unconfirmed.WITHOUT_LEASE) : verdict;
     }
 

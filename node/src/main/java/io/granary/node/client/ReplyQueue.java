@@ -91,7 +91,7 @@ public final class ReplyQueue {
     private void release(ArrayDeque<Waiting> queue) {
         for (Waiting first = queue.peek(); first != null; first = queue.peek()) {
             boolean released = first.session().releaseReplies();
-            if (!released && !(queue == readers ? gate.isSettledForReads(first.term(), first.offset()) : gate.isSafe(first.offset()))) {
+            if (!released && awaitsLog(queue, first)) {
                 break;
             }
             queue.remove();
@@ -100,5 +100,10 @@ public final class ReplyQueue {
                 first.session().suspension().await();
             }
         }
+    }
+
+    private boolean awaitsLog(ArrayDeque<Waiting> queue, Waiting client) {
+        return !(queue == readers ? gate.isSettledForReads(client.term(), client.offset())
+                : queue == outlasting ? gate.isSafe(client.offset()) : gate.isSettled(client.term(), client.offset()));
     }
 }

@@ -25,6 +25,7 @@ final class WithheldReplies {
     private final List<ByteBuf> chunks = new ArrayList<>();
     private int replies;
     private boolean confirms;
+    private boolean onlyFlushes = true;
     private boolean hadLease;
     private boolean repeatable = true;
     private long offset;
@@ -45,6 +46,11 @@ final class WithheldReplies {
 
     boolean needConfirmation() {
         return confirms;
+    }
+
+    /** Whether each reply that needs a confirmation acknowledges a flush. */
+    boolean confirmOnlyFlushes() {
+        return onlyFlushes;
     }
 
     /** Whether the lease was valid after their requests had arrived. */
@@ -79,6 +85,7 @@ final class WithheldReplies {
     void take(ReplyBuffer buffer, ByteBufAllocator allocator, ReplyBatch batch) {
         offset = Math.max(offset, batch.loggedTo());
         confirms |= batch.needsConfirmation();
+        onlyFlushes &= batch.confirmsOnlyFlushes();
         hadLease |= batch.hadLease();
         repeatable &= batch.isRepeatable();
         bytes += buffer.size();

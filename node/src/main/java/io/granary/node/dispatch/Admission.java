@@ -189,7 +189,7 @@ final class Admission {
                 case WAIT, YIELD -> await(row, session);
                 case CHECK -> check(row, session, unit);
             };
-            if (verdict != null) {
+            if (verdict != null && !(row == Restriction.NO_QUORUM && isFlushWithoutLease(session, unit))) {
                 return verdict;
             }
             if (action != Action.REFUSE && action != Action.MOVE) {
@@ -277,6 +277,11 @@ final class Admission {
         return !session.subscribed() || session.resp3() || FOR_SUBSCRIBERS.contains(command.name()) ? null
                 : Errors.err("Can't execute '" + command.fullName() + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT"
                         + " / RESET are allowed in this context");
+    }
+
+    /** Without a majority, no replica can be excluded. Such a flush waits for the lease instead, and is admitted again. */
+    private boolean isFlushWithoutLease(ClientSession session, Unit unit) {
+        return !session.standalone() && needsNoLease(unit.command().flagBits()) && !services.lease().holds(services.clock().nanos());
     }
 
     private @Nullable Verdict checkLease(ClientSession session, Unit unit) {
