@@ -26,6 +26,9 @@ import java.util.function.Supplier;
 /** Answers clients from other threads than their event loop. Meanwhile they are blocked. */
 public final class LaterReplies {
 
+    /** Ends work because this node stops. A client then loses its connection, as with any other command that has not run. */
+    public static final CommandException STOPPING = new CommandException("TRYAGAIN this node stops");
+
     private static final String TIMED_OUT = "ERR the nodes of the cluster have not answered in time";
 
     private final Supplier<ByteBufAllocator> allocator;
@@ -99,7 +102,21 @@ public final class LaterReplies {
     public void answer(ClientSession session, long timeoutMs, Work work, Runnable before) {
         BlockedClient client = block(session, timeoutMs);
         boolean resp3 = session.resp3();
-        faults.threads().startVirtual("cluster-search", () -> send(client, write(resp3, work), before));
+        faults.threads().startVirtual("cluster-search", () -> send(client, write(resp3, closingAtStop(session, work)), before));
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private static Work closingAtStop(ClientSession session, Work work) {
+        return (reply, memory) -> {
+            try {
+                work.write(reply, memory);
+            } catch (CommandException refusal) {
+                if (refusal == STOPPING) {
+                    session.close();
+                }
+                throw refusal;
+            }
+        };
     }
 
     /** Blocks a client until {@link #send}. */

@@ -126,9 +126,10 @@ public final class Shards {
             if (round > 0) {
                 TimeUnit.MILLISECONDS.sleep(RETRY_MS);
             }
+            requireRunning();
             ClusterView now = view.get();
-            if (others.isClosed() || now == null) {
-                throw new CommandException(others.isClosed() ? UNSERVED + ": this node stops" : UNSERVED);
+            if (now == null) {
+                throw new CommandException(UNSERVED);
             }
             if (isOver(question)) {
                 throw unanswered(now, missing, timeoutMs, question);
@@ -154,6 +155,12 @@ public final class Shards {
             found.add(askTarget(each.getKey(), new SlotQuestion(each.getValue(), true), question));
         }
         return found;
+    }
+
+    private void requireRunning() {
+        if (others.isClosed()) {
+            throw LaterReplies.STOPPING;
+        }
     }
 
     private boolean isOver(ShardQuestion question) {
@@ -190,6 +197,7 @@ public final class Shards {
                 return part.found;
             }
         }
+        requireRunning();
         throw new CommandException(
                 (isOver(question) ? TIMED_OUT : UNSERVED) + ": the slots " + wanted.slots() + " are moving" + question.reason());
     }

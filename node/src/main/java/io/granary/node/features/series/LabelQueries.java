@@ -62,7 +62,6 @@ public final class LabelQueries implements NodeFeature {
 
     private static final CommandException IN_TRANSACTION =
             new CommandException("Can not run multi sharded command inside a multi exec, lua, or when blocking is not allowed");
-    private static final CommandException STOPPING = new CommandException("TRYAGAIN this node stops");
 
     /** @param linked see {@link ServedSlots} */
     public record Services(
@@ -194,7 +193,7 @@ public final class LabelQueries implements NodeFeature {
 
     private void requireOpen() {
         if (closed) {
-            throw STOPPING;
+            throw LaterReplies.STOPPING;
         }
     }
 
