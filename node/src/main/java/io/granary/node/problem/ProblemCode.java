@@ -12,7 +12,8 @@ public enum ProblemCode {
     // ---- the process ----
 
     HALTED("Start the node again, and send the bug report in its log, as SECURITY.md says"),
-    LOOP_STALLED("Check whether the machine swaps or a command runs for long (SLOWLOG GET)"),
+    LOOP_STALLED("Wait for the end of a long script or command, which SLOWLOG GET then names. "
+            + "Check the disk and the memory of the machine if none runs"),
     SHUTTING_DOWN("Wait for its end, or cancel it with SHUTDOWN ABORT"),
     LOADING("Wait until the data are loaded"),
     /** Its facts are {@code kind} (script or function) and {@code has-written}. */

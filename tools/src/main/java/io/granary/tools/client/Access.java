@@ -4,6 +4,7 @@ import io.granary.node.tls.TlsClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,13 +60,21 @@ public record Access(
     public Socket connect(Address address) throws IOException {
         Socket socket = new Socket();
         try {
-            socket.connect(new InetSocketAddress(address.host(), address.port()), timeoutMs);
+            connect(socket, address);
             socket.setSoTimeout(timeoutMs);
             socket.setTcpNoDelay(true);
             return tls == null ? socket : tls.secure(socket, address.host());
         } catch (IOException e) {
             socket.close();
             throw e;
+        }
+    }
+
+    private void connect(Socket socket, Address address) throws IOException {
+        try {
+            socket.connect(new InetSocketAddress(address.host(), address.port()), timeoutMs);
+        } catch (SocketTimeoutException timeout) {
+            throw new ConnectTimeoutException(timeout);
         }
     }
 

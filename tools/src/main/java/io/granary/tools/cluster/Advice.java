@@ -73,13 +73,14 @@ final class Advice {
             case AWAITS_REPLICA -> causedBy(node, involved).or(() -> promoting(problem)).orElse(usual);
             case ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART, VOTERS_CHANGING -> causedBy(node, involved).orElse(usual);
             case REPLICA_LINK -> forLink(node).orElse(usual);
-            case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(usual);
+            case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst()
+                    .or(() -> causedBy(node, involved)).or(() -> syncing(involved)).orElse(usual);
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).or(this::awaited).orElse(usual);
             case VOTER_LOST -> survey.voters().lackMajority() ? regainVoters() : survey.voters().improvement(FailureDomain.NODE);
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
-            case NODE_UNREACHABLE -> repairNetwork(node, problem, involved.stream().filter(NodeReport::runs).toList());
+            case NODE_UNREACHABLE -> forBus(node, problem, involved.stream().filter(NodeReport::runs).toList());
             case SLOTS_UNOWNED -> againstVotes().orElse(assignSlots());
             case NODE_LOGIN -> specific(problem, problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD"));
             case PAUSED -> specific(problem, "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE"), node);
@@ -113,8 +114,14 @@ final class Advice {
         return Remedy.of(Action.SPECIFIC, text, problem.code(), List.of(subjects));
     }
 
-    private static Remedy repairNetwork(NodeReport node, NodeProblem problem, List<NodeReport> others) {
-        return specific(problem, "Repair the network between " + node.address() + " and " + Phrases.addresses(others), node, others);
+    /** Nodes regard each other as failed until the first heartbeat after a restart. */
+    private Remedy forBus(NodeReport node, NodeProblem problem, List<NodeReport> others) {
+        List<NodeReport> ends = Stream.concat(others.stream(), Stream.of(node)).toList();
+        return root(ends, Set.of(LOADING))
+                .or(() -> ends.stream().filter(NodeReport::hasJustStarted).findFirst()
+                        .map(young -> specific(problem, "Wait some seconds, because " + young.address() + " has just started", young)))
+                .orElse(specific(problem,
+                        "Repair the network between " + node.address() + " and " + Phrases.addresses(others), node, others));
     }
 
     String only(NodeReport node, String command) {
@@ -257,15 +264,15 @@ final class Advice {
     private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {
         List<NodeReport> replicas = survey.reports().stream().filter(node -> node.follows(primary)).toList();
         // no node can join while some members do not reach each other, or a primary waits for a replica
-        return causedBy(primary, replicas).or(this::againstVotes).or(this::awaited).orElseGet(() -> {
-            List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();
-            if (!syncing.isEmpty()) {
-                return awaitSync(syncing);
-            }
-            return !survey.isCluster() ? usual(problem) : Remedy.of(Action.ADD_REPLICA,
-                    "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
-                            + addReplica(primary), primary, primary.zone());
-        });
+        return causedBy(primary, replicas).or(this::againstVotes).or(this::awaited).or(() -> syncing(replicas))
+                .orElseGet(() -> !survey.isCluster() ? usual(problem) : Remedy.of(Action.ADD_REPLICA,
+                        "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
+                                + addReplica(primary), primary, primary.zone()));
+    }
+
+    private static Optional<Remedy> syncing(List<NodeReport> replicas) {
+        List<NodeReport> behind = replicas.stream().filter(replica -> !replica.inStep()).toList();
+        return behind.isEmpty() ? Optional.empty() : Optional.of(awaitSync(behind));
     }
 
     static Remedy awaitSync(List<NodeReport> replicas) {

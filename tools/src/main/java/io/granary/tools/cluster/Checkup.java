@@ -42,7 +42,7 @@ public final class Checkup {
     public static List<Finding> all(Survey survey, int replicasLeast) {
         Checkup checkup = run(survey, replicasLeast);
         checkup.backup();
-        checkup.findings.addAll(new ClusterPromise(survey).findings());
+        ClusterPromise.of(survey).ifPresent(promise -> checkup.findings.addAll(promise.findings()));
         checkup.findings.addAll(survey.members().voters().findings());
         checkup.builds(survey.members().answering().stream().filter(NodeReport::isGranary).toList());
         return checkup.findings.stream().sorted(Finding.MOST_URGENT_FIRST).toList();

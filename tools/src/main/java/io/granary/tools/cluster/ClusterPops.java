@@ -14,11 +14,11 @@ public record ClusterPops(List<NodeReport> lacking, boolean wanted) {
     static final String FIELD = "pop_delivery";
     private static final String AT_LEAST_ONCE = "at-least-once";
 
-    /** Empty if no node reports the setting. */
+    /** Empty if no node reports the setting, and at a standalone port, where only the replicas do. */
     public static Optional<ClusterPops> of(Survey survey) {
         List<NodeReport> nodes = survey.members().answering().stream().filter(node -> !node.isWitness()).toList();
         List<NodeReport> lacking = nodes.stream().filter(node -> !node.info().text(FIELD).equals(AT_LEAST_ONCE)).toList();
-        return nodes.stream().allMatch(node -> node.info().text(FIELD).isEmpty()) ? Optional.empty()
+        return !survey.isCluster() || nodes.stream().allMatch(node -> node.info().text(FIELD).isEmpty()) ? Optional.empty()
                 : Optional.of(new ClusterPops(lacking, lacking.size() < nodes.size()));
     }
 

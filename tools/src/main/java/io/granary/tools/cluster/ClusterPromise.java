@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import com.google.common.collect.ImmutableMap;
 import io.granary.node.config.Promise;
+import io.granary.node.problem.ProblemCode;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
 import io.granary.tools.cluster.Remedy.Action;
@@ -31,9 +32,9 @@ public final class ClusterPromise {
         wanted = NodePromise.strongest(this.survey);
     }
 
-    /** Empty if no node tells its promise. Other servers and servers without a cluster do not. */
+    /** Empty if no node tells its promise. Other servers, servers without a cluster and standalone ports do not. */
     public static Optional<ClusterPromise> of(Survey survey) {
-        boolean known = survey.members().answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
+        boolean known = survey.isCluster() && survey.members().answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
         return known ? Optional.of(new ClusterPromise(survey)) : Optional.empty();
     }
 
@@ -70,7 +71,9 @@ public final class ClusterPromise {
                     .forEach(owner -> found.add(owner.address() + " does not answer, and may have the only copy of some writes"));
         }
         for (NodeReport primary : survey.answeringOwners()) {
-            if (counted(primary) == 0) {
+            if (counted(primary) >= 0 && primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA))) {
+                found.add(primary.address() + " has restarted, and may lack writes that a replica has");
+            } else if (counted(primary) == 0) {
                 found.add("no replica counts for " + primary.address() + ", so its new writes have one copy");
             } else if (counted(primary) > 0 && inSync(primary) == 0) {
                 found.add("no replica that counts for " + primary.address() + " is in sync, so its writes may have one copy");

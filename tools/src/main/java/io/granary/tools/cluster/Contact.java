@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import io.granary.node.problem.ProblemCode;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.ConnectTimeoutException;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import java.io.IOException;
@@ -40,8 +41,16 @@ public sealed interface Contact {
         }
     }
 
-    /** No process answers. */
-    record Down(String reason) implements Contact {}
+    /**
+     * No process answers.
+     *
+     * @param silent whether the node has accepted the connection. Its process may hang, or only be {@linkplain Survey#withBusyNodes busy}
+     */
+    record Down(String reason, boolean silent) implements Contact {
+        public Down(String reason) {
+            this(reason, false);
+        }
+    }
 
     /** What keeps a user out. */
     enum Lock { NO_PASSWORD, WRONG_PASSWORD, RIGHTS, CERTIFICATE }
@@ -50,7 +59,8 @@ public sealed interface Contact {
     static Contact after(Exception failure, Access access) {
         return switch (failure) {
             case UnknownHostException _ -> new Down("unknown host");
-            case SocketTimeoutException _ -> new Down("no answer within " + access.timeoutMs() / 1000.0 + " s");
+            case SocketTimeoutException timeout ->
+                    new Down("no answer within " + access.timeoutMs() / 1000.0 + " s", !(timeout instanceof ConnectTimeoutException));
             // a proxy also accepts and closes connections to a node that is down
             case SSLHandshakeException failed when !(failed.getCause() instanceof IOException) ->
                     new LockedOut(Lock.CERTIFICATE, "the TLS handshake fails: " + Reason.of(failed));

@@ -39,6 +39,7 @@ public record NodeReport(
 
     private static final InfoText NOTHING = InfoText.parse("");
     private static final int QUESTIONS = 3;
+    private static final int START_SECONDS = 3;
 
     /** The report of a node that knows no named voters. */
     public NodeReport(
@@ -138,6 +139,11 @@ public record NodeReport(
         return there == null || there.reachable()
                 ? unanswered(Address.unknown(entry.id()), new Contact.Down("its address is not known"), entry, null)
                 : unanswered(there.address, there.contact, entry, there.told);
+    }
+
+    /** This report of a silent node, which is known to run. */
+    NodeReport asBusy() {
+        return unanswered(address, new Contact.Busy(ProblemCode.LOOP_STALLED, contact.reason()), self, told);
     }
 
     /** What is wrong with the node: what it says itself, or else what its other replies reveal. */
@@ -275,6 +281,12 @@ public record NodeReport(
     /** Whether the node runs, and will tell its state later. */
     public boolean answersLater() {
         return loads() || contact instanceof Contact.Busy;
+    }
+
+    /** Whether the process is so new that other nodes may not have connected to it yet. */
+    boolean hasJustStarted() {
+        long seconds = info.number("uptime_in_seconds");
+        return seconds >= 0 && seconds < START_SECONDS;
     }
 
     /** Whether the node tells its state only when it has loaded its data. */

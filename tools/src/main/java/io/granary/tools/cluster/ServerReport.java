@@ -78,9 +78,9 @@ public final class ServerReport {
     public static List<NodeEntry> view(Address address, InfoText info) {
         List<NodeEntry> entries = new ArrayList<>();
         Address primary = primaryOf(info);
-        entries.add(entry(address, true, primary));
+        entries.add(entry(address, true, primary, true));
         if (primary != null) {
-            entries.addFirst(entry(primary, false, null));
+            entries.addFirst(entry(primary, false, null, info.text("master_link_status").equals("up")));
             return entries;
         }
         // a standalone port has another name for them, because its clients cannot read there
@@ -88,7 +88,7 @@ public final class ServerReport {
         for (int i = 0; i < REPLICAS_MAX && !info.text(field + i).isEmpty(); i++) {
             InfoText replica = info.parts(field + i);
             if (replica.number("port") > 0) {
-                entries.add(entry(new Address(replica.text("ip"), (int) replica.number("port")), false, address));
+                entries.add(entry(new Address(replica.text("ip"), (int) replica.number("port")), false, address, true));
             }
         }
         return entries;
@@ -99,10 +99,10 @@ public final class ServerReport {
                 ? new Address(info.text("master_host"), (int) info.number("master_port")).resolved() : null;
     }
 
-    private static NodeEntry entry(Address address, boolean myself, @Nullable Address primary) {
+    private static NodeEntry entry(Address address, boolean myself, @Nullable Address primary, boolean connected) {
         String role = primary == null ? "master" : "slave";
         return new NodeEntry(id(address), address, 0, "", myself ? Set.of("myself", role) : Set.of(role),
-                primary == null ? NO_PRIMARY : id(primary), 0, true, primary == null ? List.of(ALL_SLOTS) : List.of(), List.of());
+                primary == null ? NO_PRIMARY : id(primary), 0, connected, primary == null ? List.of(ALL_SLOTS) : List.of(), List.of());
     }
 
     /** Stands for a server, which has no lasting ID. */

@@ -93,12 +93,29 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /**
      * As {@link #spreadingFrom}. If the first seed is a server without a cluster, the survey has this server, its primary and its replicas,
-     * and looks like that of a cluster with one shard.
+     * and looks like that of a cluster with one shard. For reports, so it also tells {@linkplain #withBusyNodes busy nodes} from dead ones.
      */
     public static Survey withServers(Collection<Address> seeds, Access access) {
         Survey survey = spreadingFrom(seeds, access);
         return survey.reports.stream().filter(ServerReport::isRefusedBy).findFirst()
-                .map(server -> ServerReport.survey(server.address(), access)).orElse(survey);
+                .map(server -> ServerReport.survey(server.address(), access)).orElse(survey).withBusyNodes();
+    }
+
+    /**
+     * The same, but a silent node counts as busy unless the nodes that know it have lost contact, too. A long script or command occupies an
+     * event loop, but not the cluster bus.
+     */
+    public Survey withBusyNodes() {
+        return new Survey(reports.stream().map(node -> isBusy(node) ? node.asBusy() : node).toList(), caller);
+    }
+
+    private boolean isBusy(NodeReport node) {
+        return node.contact() instanceof Contact.Down down && down.silent()
+                && (!node.hasEntry() || answering().stream().anyMatch(other -> hears(other, node)));
+    }
+
+    private static boolean hears(NodeReport witness, NodeReport node) {
+        return witness.known().stream().anyMatch(entry -> entry.id().equals(node.id()) && entry.connected() && !entry.isFailing());
     }
 
     /**
@@ -273,9 +290,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** Names one of these nodes that does not answer this tool, but another node. It may still serve clients, and vote. */
     public Optional<String> hearsay(List<NodeReport> nodes) {
-        return nodes.stream().filter(node -> !node.runs()).flatMap(node -> answering().stream()
-                .filter(other -> other.known().stream()
-                        .anyMatch(entry -> entry.id().equals(node.id()) && entry.connected() && !entry.isFailing()))
+        return nodes.stream().filter(node -> !node.runs()).flatMap(node -> answering().stream().filter(other -> hears(other, node))
                 .map(other -> node.address() + " does not answer this tool (" + node.problem() + "), but " + other.address() + " hears it"))
                 .findFirst();
     }

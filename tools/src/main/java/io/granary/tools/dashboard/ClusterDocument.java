@@ -64,7 +64,8 @@ record ClusterDocument(
      */
     static ClusterDocument of(Picture picture, Map<String, Integer> shards, Map<String, List<OpenSlot>> left, Caller caller) {
         Survey survey = new Survey(picture.nodes().stream()
-                .map(node -> node.report(picture.topology(), left.getOrDefault(node.id(), List.of()))).toList(), caller);
+                .map(node -> node.report(picture.topology(), left.getOrDefault(node.id(), List.of()))).toList(), caller)
+                .withBusyNodes();
         List<Finding> findings = Checkup.all(survey, 0);
         Service service = Service.of(survey, findings);
         List<Finding> others = service.briefly(findings).stream().filter(finding -> !IN_THE_PICTURE.contains(finding.kind())).toList();

@@ -92,7 +92,7 @@ final class NodeWatch {
         State now = state;
         long waitingNs = nowNs - now.askedSinceNs;
         if (now.askedSinceNs != Long.MAX_VALUE && waitingNs > PATIENCE_NS) {
-            return new Contact.Down("no answer for " + Math.round(waitingNs / NS_PER_SECOND) + " s");
+            return new Contact.Down("no answer for " + Math.round(waitingNs / NS_PER_SECOND) + " s", true);
         }
         return now.contact;
     }

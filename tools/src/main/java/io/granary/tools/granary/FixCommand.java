@@ -121,7 +121,10 @@ final class FixCommand implements Callable<Integer> {
                 .filter(finding -> finding.kind() == Finding.Kind.NODE_DOWN && finding.nodes().stream().anyMatch(untold::contains))
                 .map(Finding::withAdvice).findFirst();
         if (reason.isEmpty() && givesUp) {
-            reason = unreachablePrimaries ? hearsay(survey) : problems(survey).stream()
+            reason = hearsay(survey);
+        }
+        if (reason.isEmpty() && givesUp && !unreachablePrimaries) {
+            reason = problems(survey).stream()
                     .filter(finding -> finding.urgency() == Finding.Urgency.OWNER_DOWN).map(Finding::withAdvice).findFirst();
         }
         if (reason.isEmpty() && !unreachablePrimaries) {

@@ -60,7 +60,8 @@ final class Operator {
         SimulatedServer member = members.get(random.nextInt(members.size()));
         String node = member.address();
         Run run = run(List.of(verb, node), password);
-        if (run.out().contains("No answer;") && revive(member)) {
+        if (run.out().contains("does not report its state: no answer") && run.out().contains("name another node")
+                && revive(member)) {
             run = run(List.of(verb, node), password);
         }
         if (run.out().contains("Log in with the present password")) {

@@ -78,13 +78,22 @@ public final class ReplicationProblems implements ProblemSource {
     }
 
     private void refusedWrites(ProblemReport report, @Nullable ClusterView view) {
+        // a restarted primary that waits for its replicas has no quorum yet, and reports that wait
+        if (view != null && replication.inSync().mandate().leads()) {
+            quorum(report, view);
+        }
+        if (replicas.good() < replicasWanted.value()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
+                    + replicas.good() + " of its replicas are in sync, and min-replicas-to-write is " + replicasWanted.value())
+                    .fact("in-sync", replicas.good()));
+        }
+    }
+
+    private void quorum(ProblemReport report, ClusterView view) {
         WriteQuorumGate.Shortfall shortfall = replicas.quorum().shortfall();
         if (shortfall != null) {
             List<String> silent = shortfall.silent();
-            InSyncState inSync = replication.inSync();
-            String fallback = inSync.latest() != null && inSync.mandate().stored() == null ? "the voters have not stored its in-sync set"
-                    : "no replica in another availability zone can confirm them";
-            String reason = silent.isEmpty() ? fallback
+            String reason = silent.isEmpty() ? reasonWithoutSilentReplica()
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
             boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
@@ -92,14 +101,18 @@ public final class ReplicationProblems implements ProblemSource {
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
                     "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
-        } else if (view != null && replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
+        } else if (replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
             oneCopy(report, view);
         }
-        if (replicas.good() < replicasWanted.value()) {
-            report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
-                    + replicas.good() + " of its replicas are in sync, and min-replicas-to-write is " + replicasWanted.value())
-                    .fact("in-sync", replicas.good()));
+    }
+
+    private String reasonWithoutSilentReplica() {
+        InSyncState inSync = replication.inSync();
+        if (inSync.latest() != null && inSync.mandate().stored() == null) {
+            return "the voters have not stored its in-sync set";
         }
+        return replicas.quorum().countsOtherZones() ? "no replica in another availability zone can confirm them"
+                : "too few replicas have confirmed them";
     }
 
     /** A shard without any replica is assumed to be intentional. */
