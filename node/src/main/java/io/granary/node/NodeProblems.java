@@ -12,6 +12,7 @@ import io.granary.node.network.EventLoops;
 import io.granary.node.network.StalledLoops;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.problem.Problems;
+import io.granary.node.problem.WaitLog;
 import io.granary.node.replication.replicas.ReplicationProblems;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.tls.CertificateProblems;
@@ -26,6 +27,7 @@ final class NodeProblems {
 
     private final PeerLogins logins;
     private final Problems problems;
+    private final WaitLog waits;
 
     /** @param standalonePorts how many standalone servers have a port here at present */
     NodeProblems(Parts node, NodeFiles files, DispatchServices services, EventLoops loops, StandaloneServers standalone,
@@ -58,6 +60,7 @@ final class NodeProblems {
         sources.add(copies.replication().room());
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
+        waits = new WaitLog(base.log());
     }
 
     Problems list() {
@@ -65,7 +68,7 @@ final class NodeProblems {
     }
 
     void schedule(NodeFeature.Tasks tasks) {
-        tasks.every(Problems.PERIOD_MS, "the list of problems", problems::tick);
+        tasks.every(Problems.PERIOD_MS, "the list of problems", () -> waits.note(problems.tick()));
         logins.start();
         tasks.every(PeerLogins.PERIOD_MS, "the logins to other nodes", logins::tick);
     }

@@ -18,6 +18,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.problem.WayOut;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.Collections;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reports this node's cluster problems: why it or another node serves no clients, and which nodes and slots are unhealthy. */
 public final class ClusterProblems implements ProblemSource {
@@ -72,7 +74,8 @@ public final class ClusterProblems implements ProblemSource {
         }
         if (!diagnostics.election().isEmpty()) {
             report.ifLasting().add(Problem.of(ProblemCode.NO_ELECTION, Effect.AT_RISK, "does not replace its failed primary: "
-                    + diagnostics.election()).with(addresses(known(view, Stream.ofNullable(view.myself().primary())))));
+                    + diagnostics.election()).with(addresses(known(view, Stream.ofNullable(view.myself().primary()))))
+                    .endedBy(forShard(view, view.myself().shard())));
         }
         if (!diagnostics.unsaved().isEmpty()) {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
@@ -114,14 +117,16 @@ public final class ClusterProblems implements ProblemSource {
         String noun = voters.list().isNamed() ? "voters" : "primaries";
         Electorate<NodeId> lost = voters.electorates().stream().filter(each -> !each.isMajority(view::reaches)).findFirst().orElse(null);
         if (lost != null) {
-            List<String> unreachable = addresses(view.nodes().stream()
-                    .filter(node -> node.isUnreachable() && lost.members().contains(node.id())));
+            List<NodeView> unreachable = view.nodes().stream()
+                    .filter(node -> node.isUnreachable() && lost.members().contains(node.id())).toList();
+            List<NodeView> silent = unreachable.stream().filter(ClusterProblems::isSilent).toList();
             report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(),
                     refusal() + ", because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
-                    .with(unreachable));
+                    .with(addresses(unreachable.stream()))
+                    .endedBy(silent.isEmpty() ? null : WayOut.abandoning(view.myself(), silent)));
         }
         if (diagnostics.behind()) {
-            report.addForOwnSlots(awaiting(known(view, diagnostics.awaited().stream()).toList()));
+            report.addForOwnSlots(awaiting(view, known(view, diagnostics.awaited().stream()).toList()));
         } else if (lost == null && diagnostics.confirming()) {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(),
                     refusal() + " before a majority of the " + noun + " has confirmed its slots"));
@@ -132,20 +137,40 @@ public final class ClusterProblems implements ProblemSource {
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE,
                     withoutWrites(linearizable.getAsBoolean()),
                     "confirms no write, because " + (diagnostics.contested() ? "a replica has received votes, and may have replaced it"
-                            : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));
+                            : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited))
+                    .endedBy(diagnostics.contested() ? forShard(view, view.myself().shard()) : null));
         }
     }
 
-    private Problem awaiting(List<NodeView> awaited) {
-        List<String> absent = addresses(awaited.stream().filter(node -> node.isUnreachable() || !node.linked()));
+    /** The way out for a shard that waits for its silent nodes; null if it has none. */
+    private static @Nullable WayOut forShard(ClusterView view, String shard) {
+        List<NodeView> silent = view.nodes().stream().filter(node -> node.shard().equals(shard) && isSilent(node)).toList();
+        if (silent.isEmpty()) {
+            return null;
+        }
+        return silent.stream().allMatch(node -> view.ownedBy(node).isEmpty())
+                ? WayOut.removing(view.myself(), silent) : WayOut.abandoning(view.myself(), silent);
+    }
+
+    /** A restarted primary that waits for its replica counts as failed, too, but answers. */
+    private static boolean isSilent(NodeView node) {
+        return node.isUnreachable() && (!node.linked() || node.pingSentMs() != 0);
+    }
+
+    private Problem awaiting(ClusterView view, List<NodeView> awaited) {
+        List<NodeView> absent = awaited.stream().filter(node -> node.isUnreachable() || !node.linked()).toList();
         String cause = "has restarted, and waits for "
                 + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
                 + ", which may have more data";
         if (absent.isEmpty() && !awaited.isEmpty() && awaited.stream().allMatch(node -> node.is(NodeFlag.NOFAILOVER))) {
+            NodeView successor = Collections.max(awaited, Comparator.comparingLong(NodeView::offset));
+            String price = "continue with the data of " + WayOut.name(successor) + ", and discard any write that it lacks";
             return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(), cause + ", but cluster-replica-no-failover forbids an election")
-                    .fact("successor", Collections.max(awaited, Comparator.comparingLong(NodeView::offset)).id().hex());
+                    .fact("successor", successor.id().hex())
+                    .endedBy(new WayOut(view.myself(), List.of(), price, "failover", successor.id() + " --force"));
         }
-        return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(), cause).with(absent);
+        return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(), cause).with(addresses(absent.stream()))
+                .endedBy(absent.isEmpty() ? null : WayOut.removing(view.myself(), absent));
     }
 
     /** The slots that no node serves. With {@code cluster-require-full-coverage}, they stop the slots of this node, too. */
@@ -159,7 +184,8 @@ public final class ClusterProblems implements ProblemSource {
             SlotSet slots = view.ownedBy(owner);
             unserved(report, view, Problem.of(ProblemCode.SHARD_FAILED, Effect.NO_SERVICE,
                             "knows that " + owner.address() + " has failed with " + counted(slots) + ", and no replica has taken over")
-                    .in(slots).with(addresses(Stream.concat(Stream.of(owner), view.replicasOf(owner.id()).stream()))));
+                    .in(slots).with(addresses(Stream.concat(Stream.of(owner), view.replicasOf(owner.id()).stream())))
+                    .endedBy(isSilent(owner) ? forShard(view, owner.shard()) : null));
         });
     }
 
@@ -169,7 +195,7 @@ public final class ClusterProblems implements ProblemSource {
             report.add(problem.in(problem.slots().plus(stopped)));
         } else {
             report.add(problem);
-            report.add(new Problem(problem.code(), Effect.NO_WRITES, stopped, problem.nodes(), problem.cause(), problem.facts()));
+            report.add(problem.in(stopped).causing(Effect.NO_WRITES));
         }
     }
 

@@ -14,6 +14,7 @@ import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -54,10 +55,11 @@ public final class ProblemCommands {
             reply.array(problem.nodes().size());
             problem.nodes().forEach(reply::bulk);
             field(reply, "cause", problem.cause());
-            field(reply, "advice", problem.code().advice());
+            field(reply, "advice", problem.advice());
             reply.bulk("facts");
-            reply.map(problem.facts().size());
-            problem.facts().forEach((name, value) -> field(reply, name, value));
+            Map<String, String> facts = problem.allFacts();
+            reply.map(facts.size());
+            facts.forEach((name, value) -> field(reply, name, value));
         }
     }
 

@@ -5,7 +5,7 @@ import java.util.Locale;
 /**
  * The kinds of problems, each with the usual remedy. Programs and alerts depend on the labels, so a label never changes. Each code has an
  * entry in {@code docs/operating/troubleshooting.md}. Of two problems with one effect, the one that is declared first explains the other.
- * If a node waits for another one, the remedy names a command that ends the wait, and what this command gives up.
+ * If a node waits for nodes that are down, its {@link WayOut} replaces the usual remedy.
  */
 public enum ProblemCode {
 

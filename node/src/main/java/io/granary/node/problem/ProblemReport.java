@@ -63,8 +63,7 @@ public final class ProblemReport {
     public void addForOwnSlots(Problem problem, IntPredicate hit) {
         SlotSet slots = ownSlots.get().filter(hit);
         boolean harmless = slots.isEmpty() && problem.effect().compareTo(Effect.AT_RISK) < 0;
-        add(new Problem(
-                problem.code(), harmless ? Effect.AT_RISK : problem.effect(), slots, problem.nodes(), problem.cause(), problem.facts()));
+        add(problem.in(slots).causing(harmless ? Effect.AT_RISK : problem.effect()));
     }
 
     List<Entry> entries() {

@@ -53,9 +53,9 @@ public final class Problems {
         return list();
     }
 
-    /** Notes which problems have begun or ended. Called every {@link #PERIOD_MS}. */
-    public void tick() {
-        list();
+    /** Notes which problems have begun or ended. Called every {@link #PERIOD_MS}. Returns the present ones. */
+    public List<Open> tick() {
+        return list();
     }
 
     private List<Open> list() {
@@ -91,6 +91,15 @@ public final class Problems {
         since = lasting;
         shownFrom = subjects;
         open.sort(WORST_FIRST);
-        return open;
+        return withOneWayOut(open);
+    }
+
+    /** Only the wait that explains the others keeps its way out. Another command may not work yet, or understate its price. */
+    private static List<Open> withOneWayOut(List<Open> all) {
+        String first = all.stream().map(Open::problem).filter(problem -> problem.wayOut() != null)
+                .min(Comparator.comparing(Problem::code)).map(Problem::advice).orElse("");
+        return all.stream()
+                .map(open -> open.problem().advice().equals(first) ? open : new Open(open.problem().endedBy(null), open.sinceMs()))
+                .toList();
     }
 }

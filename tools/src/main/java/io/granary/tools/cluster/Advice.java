@@ -12,6 +12,8 @@ import static io.granary.node.problem.ProblemCode.NODE_UNREACHABLE;
 import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.WayOut;
+import io.granary.tools.client.Caller;
 import io.granary.tools.cluster.Contact.Lock;
 import io.granary.tools.cluster.Remedy.Action;
 import java.util.Comparator;
@@ -68,16 +70,18 @@ final class Advice {
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(usual);
-            case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(usual);
+            case NO_LEASE -> forMajority().or(() -> wayOut(node, problem)).or(() -> starting(involved)).orElse(usual);
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(usual);
-            case AWAITS_REPLICA -> causedBy(node, involved).or(() -> promoting(problem)).orElse(usual);
+            case AWAITS_REPLICA ->
+                    wayOut(node, problem).or(() -> causedBy(node, involved)).or(() -> promoting(node, problem)).orElse(usual);
             case ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART, VOTERS_CHANGING -> causedBy(node, involved).orElse(usual);
             case REPLICA_LINK -> forLink(node).orElse(usual);
             case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst()
                     .or(() -> causedBy(node, involved)).or(() -> syncing(involved)).orElse(usual);
-            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).or(this::awaited).orElse(usual);
+            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem)
+                    : wayOut(node, problem).or(() -> causedBy(node, involved)).or(this::awaited).orElse(usual);
             case VOTER_LOST -> survey.voters().lackMajority() ? regainVoters() : survey.voters().improvement(FailureDomain.NODE);
-            case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
+            case TOO_FEW_REPLICAS -> wayOut(node, problem).orElseGet(() -> moreReplicas(node, problem));
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
             case NODE_UNREACHABLE -> forBus(node, problem, involved.stream().filter(NodeReport::runs).toList());
@@ -106,8 +110,11 @@ final class Advice {
         };
     }
 
+    /** A node offers its {@link WayOut} without knowing whether the awaited nodes run, so that is not the usual remedy. */
     static Remedy usual(NodeProblem problem) {
-        return Remedy.of(problem.isOneOf(WITH_OWN_REMEDY) ? Action.OWN : Action.USUAL, problem.advice(), problem.code());
+        ProblemCode code = problem.known();
+        return Remedy.of(problem.isOneOf(WITH_OWN_REMEDY) ? Action.OWN : Action.USUAL,
+                code != null && problem.facts().containsKey("verb") ? code.advice() : problem.advice(), problem.code());
     }
 
     static Remedy specific(NodeProblem problem, String text, Object... subjects) {
@@ -212,15 +219,31 @@ final class Advice {
 
     /** A primary that waits for a replica counts as failed, so the others may lack a majority. */
     private Optional<Remedy> awaited() {
-        return survey.waitingPrimaries().flatMap(each -> starting(survey.involved(each.problem())).or(() -> promoting(each.problem()))
+        return survey.waitingPrimaries().flatMap(each -> wayOut(each.node(), each.problem())
+                .or(() -> starting(survey.involved(each.problem()))).or(() -> promoting(each.node(), each.problem()))
                 .map(step -> step.after(each, survey)).stream()).findFirst();
     }
 
     /** The way out for a primary that waits for a replica which never stands for election. The replica needs votes. */
-    private Optional<Remedy> promoting(NodeProblem wait) {
-        return Optional.ofNullable(wait.facts().get("successor")).flatMap(survey::find).map(replica -> againstVotes().orElse(specific(wait,
-                "To continue with the data of " + replica.address() + ", and discard any write that it lacks, run "
-                        + survey.command("failover", replica.address() + " --force"), replica)));
+    private Optional<Remedy> promoting(NodeReport primary, NodeProblem wait) {
+        return Optional.ofNullable(wait.facts().get("successor")).flatMap(survey::find)
+                .map(replica -> againstVotes().orElse(specific(wait, ending(primary, wait, List.of()).orElse(wait.advice()), replica)));
+    }
+
+    /** The node's own {@link WayOut}, if the awaited nodes are down indeed, and the voters can store what the command changes. */
+    private Optional<Remedy> wayOut(NodeReport node, NodeProblem wait) {
+        List<String> ids = List.of(wait.facts().getOrDefault("awaited", "").split(" "));
+        List<NodeReport> down = survey.down().stream().filter(each -> each.hasEntry() && ids.contains(each.id())).toList();
+        return down.size() < ids.size() || isVital(down) ? Optional.empty()
+                : ending(node, wait, down).map(text -> Remedy.of(Action.START_NODES, text, down));
+    }
+
+    /** The advice of a node's {@link WayOut}, with the options of this call. The command names a node even for a local cluster. */
+    private Optional<String> ending(NodeReport node, NodeProblem wait, List<NodeReport> down) {
+        Caller caller = new Caller(survey.caller().program(), false, survey.caller().options());
+        return Optional.ofNullable(wait.facts().get("verb")).map(verb -> WayOut.advice(
+                startText(Phrases.identities(down)), down.size(), wait.facts().getOrDefault("price", ""),
+                caller.command(verb, node.address(), wait.facts().getOrDefault("arguments", ""))));
     }
 
     /** A refused certificate or login explains a link that fails, so the network comes last. */
@@ -241,11 +264,10 @@ final class Advice {
      * primary may have the only copy of the data. So it does if the named voters lack a majority.
      */
     Remedy start(List<NodeReport> needed) {
-        boolean vital = needed.stream().anyMatch(node -> !node.slots().isEmpty()) || survey.voters().lackMajority();
+        boolean vital = isVital(needed);
         List<NodeReport> down = vital
                 ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
-        String command = survey.caller().start();
-        String start = "Start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
+        String start = startText(Phrases.addresses(down));
         NodeReport first = down.getFirst();
         if (survey.answering().isEmpty() || !first.hasEntry()) {
             return Remedy.of(Action.START_NODES, start, down);
@@ -255,10 +277,21 @@ final class Advice {
                     + " or its data is lost for good, run " + only(replica, "REPLICAOF NO ONE")))
                     .orElse(Remedy.of(Action.START_NODES, start, down));
         }
-        String lost = down.size() == 1 ? "it is" : vital ? "they are" : first.address() + " is";
-        return Remedy.of(Action.START_NODES, start + "; if " + lost + " lost for good, run " + (vital
-                ? survey.command("fix", "--fix-with-unreachable-primaries") : survey.command("del-node", first.address().toString())),
-                down);
+        if (vital) {
+            return Remedy.of(Action.START_NODES, WayOut.advice(startText(Phrases.identities(down)), down.size(),
+                    WayOut.discarding(down.size()), survey.command("fix", WayOut.ABANDON_PRIMARIES)), down);
+        }
+        return Remedy.of(Action.START_NODES, start + "; if " + (down.size() == 1 ? "it" : first.address()) + " is lost for good, run "
+                + survey.command("del-node", first.address().toString()), down);
+    }
+
+    private boolean isVital(List<NodeReport> down) {
+        return down.stream().anyMatch(node -> !node.slots().isEmpty()) || survey.voters().lackMajority();
+    }
+
+    private String startText(String nodes) {
+        String command = survey.caller().start();
+        return "Start " + nodes + (command.isEmpty() ? "" : " with " + command);
     }
 
     private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {

@@ -20,6 +20,9 @@ public record NodeEntry(
         String id, Address address, int busPort, String hostname, Set<String> flags, String primaryId, long configEpoch,
         boolean connected, List<SlotRange> slots, List<OpenSlot> open) {
 
+    /** The length of an ID in texts for people. */
+    public static final int SHORT_ID = 8;
+
     public static List<NodeEntry> parseAll(String text) {
         return ClusterNodesLine.parseAll(text).stream().map(NodeEntry::of).toList();
     }

@@ -52,7 +52,7 @@ public record NodeProblem(
     /** What the node would report if it could. */
     static NodeProblem guess(Problem problem) {
         return new NodeProblem(problem.code().label(), problem.effect(), 0, problem.slots(), problem.nodes(), problem.cause(),
-                problem.code().advice(), problem.facts());
+                problem.advice(), problem.allFacts());
     }
 
     NodeProblem in(SlotSet concerned) {

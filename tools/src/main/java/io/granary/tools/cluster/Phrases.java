@@ -29,6 +29,12 @@ final class Phrases {
         return listed(nodes.stream().map(node -> (node.address().port() == 0 ? "the node " : "") + node.address()).toList());
     }
 
+    /** As {@link #addresses}, each with its ID as the table of {@code status} shows it. */
+    static String identities(List<NodeReport> nodes) {
+        return listed(nodes.stream().map(node -> addresses(List.of(node))
+                + (node.address().port() == 0 || !node.hasEntry() ? "" : " (" + node.id().substring(0, NodeEntry.SHORT_ID) + ")")).toList());
+    }
+
     static String capitalized(String clause) {
         return Character.toUpperCase(clause.charAt(0)) + clause.substring(1);
     }

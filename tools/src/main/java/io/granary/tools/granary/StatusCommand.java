@@ -1,5 +1,7 @@
 package io.granary.tools.granary;
 
+import static io.granary.tools.cluster.NodeEntry.SHORT_ID;
+
 import com.google.common.collect.ImmutableMap;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
@@ -41,7 +43,6 @@ import picocli.CommandLine.Parameters;
         description = "Shows all nodes, their problems and the remedies. Start here.")
 final class StatusCommand implements Callable<Integer> {
 
-    private static final int SHORT_ID = 8;
     private static final int RANGES_SHOWN = 3;
     /** The ranges of slots, or why a node does not answer. */
     private static final String RANGES = "ranges";

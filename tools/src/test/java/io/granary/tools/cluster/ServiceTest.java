@@ -173,7 +173,8 @@ class ServiceTest {
     void aLostShardIsStartedOrGivenUp() {
         assertThat(without(twoShards(), 1, 3).service()).returns(Level.INTERRUPTED, Service::level).extracting(Service::text)
                 .isEqualTo("No client is served for 8,192 slots; "
-                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries");
+                + "start b:7002 (22222222) and a:7004 (44444444); if they are lost for good, discard the writes that only they have: "
+                + "run granary fix a:7001 --fix-with-unreachable-primaries");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.tls.TestCertificates;
+import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,10 +101,11 @@ class AdviceTest extends EmbeddedStories {
         await().atMost(TIMEOUT).until(() -> tell(second, "DBSIZE").equals("1"));
         tell(2, "SAVE");
         tell(second, "SAVE");
+        String primaryId = primary.id().hex().substring(0, NodeEntry.SHORT_ID);
 
         replica.stop();
         primary.stop();
-        assertThat(advice("No client is served")).contains("; start " + primary.address() + " and " + replica.address() + "; ");
+        assertThat(advice("No client is served")).containsPattern("; start " + primary.address() + " \\S+ and " + replica.address() + " ");
         primary.start();
         replica.start();
         awaitValue(2, KEY_OF_LAST_PRIMARY);
@@ -112,7 +114,7 @@ class AdviceTest extends EmbeddedStories {
         replica.stop();
         primary.stop();
         replica.start();
-        String promotion = advice("start " + primary.address() + "; if it is lost for good");
+        String promotion = advice("start " + primary.address() + " (" + primaryId + "); if it is lost for good");
         assertThat(Run.following(ExitCode.UNHEALTHY, promotion + " --yes").out()).contains(replica.address() + " takes over with 1 key");
         awaitValue(second, KEY_OF_LAST_PRIMARY);
 

@@ -101,9 +101,9 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(3, "check", any).out()).contains("2 primaries, 0 replicas, 1 node down, ");
         for (String verb : List.of("status", "check")) {
             assertThat(Run.expecting(3, verb, any).out())
-                    .matches("No client is served( for 5,462 slots)?; start " + down + "; if it is lost for good, run (?s).*");
+                    .matches("No client is served( for 5,462 slots)?; start " + down + " \\S+; if it is lost for good, (?s).*");
         }
-        assertThat(Run.expecting(3, "fix", any, "--yes").err()).contains("Start " + down + "; if it is lost for good, run granary fix ");
+        assertThat(Run.expecting(3, "fix", any, "--yes").err()).containsPattern("Start " + down + " \\S+; if it is lost for good, .* fix ");
         assertThat(Run.expecting(3, "info", any).err()).contains(down + " does not answer");
         assertThat(Run.expecting(1, "call", any, "PING").out()).contains("PONG").contains(down + ": ");
     }

@@ -167,7 +167,7 @@ class OperatorTest extends WithOperator {
             Run fix = Run.expecting(
                     3, "fix", site.servers().getLast().address(), "--fix-with-unreachable-primaries", "--yes", "-a", Site.OLD_PASSWORD);
             assertThat(Duration.ofNanos(Simulation.nowNanos() - begunNanos)).isLessThan(Duration.ofSeconds(10));
-            assertThat(fix.err()).containsPattern("may have more data.* del-node \\S+ " + site.servers().get(3).address());
+            assertThat(fix.err()).containsPattern("may have more data\\. Start " + site.servers().get(3).address() + ".* del-node ");
             repair(site, clients, operator(site));
             clients.requireWrites(SlotSet.EMPTY);
         }

@@ -17,6 +17,7 @@ class WaitingPrimaryTest extends WithOperator {
     /** Returns the absent replica. */
     private static SimulatedServer letPrimaryWait(Site site, Clients clients) throws IOException {
         SimulatedServer replica = site.shards().getLast().getLast();
+        String id = replica.view().myself().id().hex();
         clients.fill();
         site.takeSnapshots();
         clients.work(true);
@@ -25,7 +26,7 @@ class WaitingPrimaryTest extends WithOperator {
         replica.host().boot();
         Pause.ms(3L * NODE_TIMEOUT_MS);
         assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow()).contains("may have more data")
-                .containsPattern("Start " + replica.address() + "; if it is lost for good, run granary del-node \\S+ " + replica.address());
+                .containsPattern("Start " + replica.address() + " \\S+; if it is lost for good, discard .*: run granary del-node \\S+ " + id);
         return replica;
     }
 

@@ -12,6 +12,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.problem.WayOut;
 import io.granary.node.replication.ReplicaMetrics;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
@@ -20,13 +21,17 @@ import io.granary.node.system.HumanBytes;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the problems between this node and its primary or its replicas. */
 public final class ReplicationProblems implements ProblemSource {
+
+    private static final String FEWER_COPIES = "accept writes with fewer copies";
 
     private final ReplyGate gate;
     private final ReplicationLog history;
@@ -85,8 +90,29 @@ public final class ReplicationProblems implements ProblemSource {
         if (replicas.good() < replicasWanted.value()) {
             report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
                     + replicas.good() + " of its replicas are in sync, and min-replicas-to-write is " + replicasWanted.value())
-                    .fact("in-sync", replicas.good()));
+                    .fact("in-sync", replicas.good()).endedBy(view == null ? null : withFewerCopies(view)));
         }
+    }
+
+    /** The way out if fewer replicas run than {@code min-replicas-to-write}; null if the others only have to catch up. */
+    private @Nullable WayOut withFewerCopies(ClusterView view) {
+        NodeView me = view.myself();
+        Map<Boolean, List<NodeView>> byAbsence = view.nodes().stream()
+                .filter(node -> !node.id().equals(me.id()) && node.shard().equals(me.shard()))
+                .collect(Collectors.groupingBy(node -> node.isUnreachable() || !node.linked()));
+        int running = byAbsence.getOrDefault(false, List.of()).size();
+        return running >= replicasWanted.value() ? null : new WayOut(me, byAbsence.getOrDefault(true, List.of()), FEWER_COPIES, "call",
+                "CONFIG SET min-replicas-to-write " + running + " --only-node " + me.address());
+    }
+
+    /** Null if no replica is silent, or if the primary would need a new replica in another zone afterwards. */
+    private @Nullable WayOut withoutReplicas(ClusterView view, List<String> silent) {
+        if (silent.isEmpty() || replicas.quorum().countsOtherZones()) {
+            return null;
+        }
+        WayOut lower = withFewerCopies(view);
+        return lower != null ? lower : WayOut.removing(
+                view.myself(), view.nodes().stream().filter(node -> silent.contains(node.address())).toList(), FEWER_COPIES);
     }
 
     private void quorum(ProblemReport report, ClusterView view) {
@@ -100,7 +126,8 @@ public final class ReplicationProblems implements ProblemSource {
                     : shortfall.unconfirmed() && linearizable.getAsBoolean() ? " and the reads of slots with an unconfirmed write" : "";
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
-                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
+                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent)
+                    .endedBy(withoutReplicas(view, silent)));
         } else if (replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
             oneCopy(report, view);
         }
