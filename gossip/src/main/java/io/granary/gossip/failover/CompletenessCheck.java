@@ -39,9 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class CompletenessCheck {
 
     private static final long RETRY_INTERVAL_MS = 100;
-    private static final String LOSS_ADVICE =
-            ", so I may lack writes that it has acknowledged. If it is lost for good, CLUSTER FAILOVER FORCE"
-            + " promotes me and discards these writes.";
+    private static final String MAY_LACK_WRITES = ", so I may lack writes that it has acknowledged.";
 
     private final ClusterState state;
     private final Messages messages;
@@ -81,13 +79,13 @@ final class CompletenessCheck {
         query(primary);
         InSyncRecord record = record(primary);
         if (record == null && state.records.own() != null) {
-            return "My master may have excluded me (cluster-write-quorum)" + LOSS_ADVICE;
+            return "My master may have excluded me (cluster-write-quorum)" + MAY_LACK_WRITES;
         }
         if (record != null && !record.set().contains(state.myself.id)) {
-            return "My master does not count me for cluster-write-quorum" + LOSS_ADVICE;
+            return "My master does not count me for cluster-write-quorum" + MAY_LACK_WRITES;
         }
         if (record == null ? !primary.behind : !isIntact(state.myself, true) || !state.data.position().reaches(record.floor())) {
-            return "I was not in sync with my master (cluster-write-quorum)" + LOSS_ADVICE;
+            return "I was not in sync with my master (cluster-write-quorum)" + MAY_LACK_WRITES;
         }
         return mayBeAheadMessage(others(primary).filter(node -> !isReachable(node) || state.records.hasMore(node, state.myself))
                 .min(Comparator.comparing(Node::isPrimary)).orElse(primary));
@@ -95,8 +93,7 @@ final class CompletenessCheck {
 
     /** The message for the operator about an {@link #unresponsive} node. */
     static String mayBeAheadMessage(Node node) {
-        return (node.isPrimary() ? "Master " : "Replica ") + node
-                + " may have writes that I lack (cluster-write-quorum). If it is lost for good, send me CLUSTER FAILOVER FORCE.";
+        return (node.isPrimary() ? "Master " : "Replica ") + node + " may have writes that I lack (cluster-write-quorum).";
     }
 
     /** Whether the primary has restarted and keeps its role. */

@@ -206,8 +206,7 @@ public final class StepDown {
             serve();
         } else if (!awaited.isEmpty() && state.nowMs - loggedMs >= LOG_INTERVAL_MS) {
             loggedMs = state.nowMs;
-            state.warning("Still waiting for node " + awaited.getFirst()
-                    + ", which may have more data. If it is lost for good, remove it with CLUSTER FORGET");
+            state.warning("Still waiting for node " + awaited.getFirst() + ", which may have more data");
         }
     }
 

@@ -295,7 +295,7 @@ final class CompletenessCheckTest {
     void anOperatorGivesUpASilentReplica() {
         replicated(me(), sibling.id);
         isElected();
-        assertTrue(keepsAsking(false, 20).contains("send me CLUSTER FAILOVER FORCE"));
+        assertTrue(keepsAsking(false, 20).contains("may have writes that I lack"));
         assertFalse(leads());
         assertEquals("OK", subject.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE)));
         assertTrue(keepsAsking(false, 1).contains("FORCE discards the acknowledged writes after my offset 100"));

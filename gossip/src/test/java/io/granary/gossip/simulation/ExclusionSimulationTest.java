@@ -111,7 +111,7 @@ final class ExclusionSimulationTest {
 
         assertThat(simulation.runUntil(() -> leads(replica), ELECTIONS_MS)).isFalse();
         assertThat(log).filteredOn(line -> line.startsWith(replica + " Currently unable")).isNotEmpty().allSatisfy(line -> assertThat(line)
-                .contains("does not count me", "may lack writes that it has acknowledged", "CLUSTER FAILOVER FORCE"));
+                .contains("does not count me", "may lack writes that it has acknowledged"));
 
         promise.forgive(0);
         simulation.ask(replica, new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE));

@@ -154,7 +154,7 @@ class ClusterProblemsTest {
         replica.start();
         Reported election = awaitProblem(replica, ProblemCode.NO_ELECTION, AT_RISK);
         assertThat(election.nodes()).containsExactly(address(primary));
-        assertThat(election.cause()).contains("I was not in sync with my master", "CLUSTER FAILOVER FORCE");
+        assertThat(election.cause()).contains("I was not in sync with my master");
         awaitProblem(replica, ProblemCode.REPLICA_LINK, AT_RISK);
 
         replica.kill(true);

@@ -106,7 +106,7 @@ class ReplicaExclusionTest {
 
         cluster.await("R1 says why it is not elected", () -> Reported.by(r1.port()).stream().anyMatch(each ->
                 each.code().equals("no-election")
-                && each.cause().contains("may lack writes that it has acknowledged") && each.cause().contains("CLUSTER FAILOVER FORCE")));
+                && each.cause().contains("may lack writes that it has acknowledged")));
         Pause.ms(3 * NODE_TIMEOUT_MS);
         assertThat(r1.view().myself().isPrimary()).isFalse();
 

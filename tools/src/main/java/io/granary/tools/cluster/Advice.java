@@ -70,7 +70,8 @@ final class Advice {
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(usual);
-            case NO_LEASE -> forMajority().or(() -> wayOut(node, problem)).or(() -> starting(involved)).orElse(usual);
+            case NO_LEASE -> starting(survey.owners()).or(() -> wayOut(node, problem)).or(this::forMajority)
+                    .or(() -> starting(involved)).orElse(usual);
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(usual);
             case AWAITS_REPLICA ->
                     wayOut(node, problem).or(() -> causedBy(node, involved)).or(() -> promoting(node, problem)).orElse(usual);
@@ -217,9 +218,11 @@ final class Advice {
                 Set.of(NODE_UNREACHABLE));
     }
 
-    /** A primary that waits for a replica counts as failed, so the others may lack a majority. */
+    /** A primary that waits for a replica counts as failed, and a contested one gives no pledges. So the others may lack a majority. */
     private Optional<Remedy> awaited() {
-        return survey.waitingPrimaries().flatMap(each -> wayOut(each.node(), each.problem())
+        Stream<Complaint> contested = survey.complaints()
+                .filter(each -> each.problem().is(ProblemCode.NO_LEASE) && wayOut(each.node(), each.problem()).isPresent());
+        return Stream.concat(survey.waitingPrimaries(), contested).flatMap(each -> wayOut(each.node(), each.problem())
                 .or(() -> starting(survey.involved(each.problem()))).or(() -> promoting(each.node(), each.problem()))
                 .map(step -> step.after(each, survey)).stream()).findFirst();
     }

@@ -19,6 +19,9 @@ class WaitingPrimaryTest extends WithOperator {
         SimulatedServer replica = site.shards().getLast().getLast();
         String id = replica.view().myself().id().hex();
         clients.fill();
+        // files that were synced after each write would vouch for the primary
+        Site.call(site.shards().getLast().getFirst().port(), "CONFIG", "SET", "appendfsync", "everysec");
+        Pause.ms(NODE_TIMEOUT_MS);
         site.takeSnapshots();
         clients.work(true);
         site.kill(replica, true);

@@ -182,7 +182,24 @@ class WayOutTest extends WithOperator {
         }
     }
 
+    /** The loss of a majority does not revoke the operator's demand for two copies. */
+    @Simulated
+    void theLastOfThreeNodesThenAwaitsASecondCopy() throws IOException {
+        try (Site site = threeNodes("--min-replicas-to-write", "1")) {
+            List<SimulatedServer> lost = site.servers().subList(0, 2);
+            cutPower(site, lost);
+            pasteCommand(site, site.servers().getLast(), lost, DISCARD);
+            requireWayOut(site, site.servers().getLast(), lost, FEWER_COPIES);
+        }
+    }
+
     private void requireWayOut(Site site, SimulatedServer waiting, List<SimulatedServer> awaited, String price) throws IOException {
+        Run run = pasteCommand(site, waiting, awaited, price);
+        Clients clients = new Clients(site);
+        await().untilAsserted(() -> assertThat(clients.writableAt(site.answering())).as("%s", run).isEqualTo(SlotSet.ALL));
+    }
+
+    private Run pasteCommand(Site site, SimulatedServer waiting, List<SimulatedServer> awaited, String price) throws IOException {
         Clients clients = new Clients(site);
         clients.writableAt(site.answering());
         Pause.ms(WAIT_MS);
@@ -206,8 +223,7 @@ class WayOutTest extends WithOperator {
         assertThat(site.answering()).extracting(SimulatedServer::address).contains(ofStatus.set(1, waiting.address()));
         assertThat(ofStatus).as("%s", status).isEqualTo(command);
 
-        Run run = Run.of(Stream.concat(command.stream(), Stream.of("--yes", "-a", Site.OLD_PASSWORD)).toArray(String[]::new));
-        await().untilAsserted(() -> assertThat(clients.writableAt(site.answering())).as("%s%n%s", command, run).isEqualTo(SlotSet.ALL));
+        return Run.of(Stream.concat(command.stream(), Stream.of("--yes", "-a", Site.OLD_PASSWORD)).toArray(String[]::new));
     }
 
     /** The words of the only command in a text. */
