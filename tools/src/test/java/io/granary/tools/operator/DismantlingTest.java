@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.kit.Timeouts;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -20,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 class DismantlingTest extends WithOperator {
 
     private static final int DEFAULT_NODE_TIMEOUT_MS = 15_000;
+    /** A flush may wait one node timeout for its replica, and a second one for the lease. */
+    private static final int REPLY_MS = 2 * DEFAULT_NODE_TIMEOUT_MS + 2000;
 
     @Simulated
     void theLastPrimaryIsEmptiedWhileItsLeaseStillHolds() throws IOException {
@@ -70,7 +71,7 @@ class DismantlingTest extends WithOperator {
 
     private static String ask(SimulatedServer server, Object... command) throws IOException {
         try (Connection connection = Connection.open(
-                Address.local(server.port()), new Access(null, Site.OLD_PASSWORD, Timeouts.TIMEOUT_MS))) {
+                Address.local(server.port()), new Access(null, Site.OLD_PASSWORD, REPLY_MS))) {
             return connection.text(command);
         }
     }

@@ -107,7 +107,8 @@ class OperatorTest extends WithOperator {
                 new Fault(Kind.RESTART_WITHOUT_FAILOVER, 0, false, 0).strike(site);
                 Pause.ms(3L * NODE_TIMEOUT_MS);
                 assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow()).contains(
-                        "cluster-replica-no-failover", "discard any write that it lacks", site.servers().get(1).view().myself().id() + " --force");
+                        "cluster-replica-no-failover", "discard any write that it lacks",
+                        site.servers().get(1).view().myself().id() + " --force");
                 repair(site, clients, operator(site));
                 clients.requireWrites(SlotSet.EMPTY);
             }
