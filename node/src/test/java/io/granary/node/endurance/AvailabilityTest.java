@@ -14,9 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -143,7 +141,7 @@ class AvailabilityTest {
             case FLAP -> shard.flap(node, ThreadLocalRandom.current().nextInt(NODE_TIMEOUT_MS / 2, NODE_TIMEOUT_MS * 3 / 2));
             case FAILOVER -> Simulation.note(OneRequest.tryAsk(node.port(), "CLUSTER", "FAILOVER"));
             case RESTART -> node.terminate();
-            case BLACKOUT -> atOnce(cutThePower(), shard::start);
+            case BLACKOUT -> AtOnce.each(cutThePower(), shard::start);
             case CRASH -> node.kill(false);
             case POWER_CUT -> {
                 node.kill(true);
@@ -267,7 +265,7 @@ class AvailabilityTest {
      */
     private List<SimulatedServer> cutThePower() {
         List<SimulatedServer> running = shard.cluster().stream().filter(SimulatedServer::isRunning).toList();
-        atOnce(running, node -> {
+        AtOnce.each(running, node -> {
             if (shard.nodes().contains(node)) {
                 node.kill(true);
             } else {
@@ -278,13 +276,7 @@ class AvailabilityTest {
     }
 
     private void cutThePowerAndLose(SimulatedServer dead) {
-        atOnce(cutThePower().stream().filter(node -> node != dead).toList(), shard::start);
-    }
-
-    /** Ending or starting a node takes simulated time, in which the next one would react. */
-    private static void atOnce(List<SimulatedServer> nodes, Consumer<SimulatedServer> action) {
-        nodes.stream().map(node -> CompletableFuture.runAsync(() -> action.accept(node), Thread::startVirtualThread)).toList()
-                .forEach(CompletableFuture::join);
+        AtOnce.each(cutThePower().stream().filter(node -> node != dead).toList(), shard::start);
     }
 
     @Simulated

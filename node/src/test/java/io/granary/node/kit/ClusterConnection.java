@@ -187,7 +187,7 @@ public final class ClusterConnection<N> implements AutoCloseable {
         return errors;
     }
 
-    N lastNode() {
+    public N lastNode() {
         return Objects.requireNonNull(last);
     }
 
@@ -201,7 +201,7 @@ public final class ClusterConnection<N> implements AutoCloseable {
         return route;
     }
 
-    void leaveLast() {
+    public void leaveLast() {
         forget(last, 0);
         route++;
         next++;
