@@ -21,6 +21,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 
 /**
@@ -85,7 +86,9 @@ final class Counters extends ClientThreads {
         long uncertain;
         /** When the last acknowledged increment was sent. */
         long servedNanos;
-        long failedNanos;
+        long refusedNanos;
+        String refusal = "";
+        /** Why the last request has failed. */
         String failure = NO_REPLY;
 
         Counter(int slot, String key, ClusterConnection<Integer> client) {
@@ -114,12 +117,13 @@ final class Counters extends ClientThreads {
                     return true;
                 }
                 failure = client.lastNode() + " answers " + reply.text();
+                refusal = failure;
+                refusedNanos = Simulation.nowNanos();
                 client.leaveLast();
             } catch (IOException lost) {
                 // the refusal of a running node says more
                 failure = failure.contains(" answers ") ? failure : lost.getMessage();
             }
-            failedNanos = Simulation.nowNanos();
             uncertain += client.mayHaveRun() ? step : 0;
             return false;
         }
@@ -170,18 +174,18 @@ final class Counters extends ClientThreads {
             waiting.removeIf(counter -> counter.servedNanos >= begunNanos);
             return waiting.isEmpty();
         }, timeoutMs, _ -> Pause.ms(POLL_MS));
-        return failures(waiting);
+        return bySlot(waiting, counter -> counter.failure);
     }
 
-    /** The last failure in each slot in which a request has failed since that time. */
-    Map<Integer, String> failuresSince(long nanos) {
-        return failures(counters.stream().filter(counter -> counter.failedNanos > nanos).toList());
+    /** An error reply of each slot that has got one since that time. */
+    Map<Integer, String> refusalsSince(long nanos) {
+        return bySlot(counters.stream().filter(counter -> counter.refusedNanos > nanos).toList(), counter -> counter.refusal);
     }
 
-    private static Map<Integer, String> failures(List<Counter> failed) {
-        Map<Integer, String> failures = new TreeMap<>();
-        failed.forEach(counter -> failures.put(counter.slot, counter.failure));
-        return failures;
+    private static Map<Integer, String> bySlot(List<Counter> some, Function<Counter, String> text) {
+        Map<Integer, String> texts = new TreeMap<>();
+        some.forEach(counter -> texts.put(counter.slot, text.apply(counter)));
+        return texts;
     }
 
     /** The counters in these slots may fall back to their values at that time. */

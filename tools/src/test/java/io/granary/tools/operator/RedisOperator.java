@@ -227,7 +227,7 @@ final class RedisOperator {
         }
         cluster.moved(move.slot, move.target);
         service.accept(cluster.slots());
-        requireNone("during the reshard", counters.failuresSince(begunNanos));
+        requireNone("during the reshard", counters.refusalsSince(begunNanos));
     }
 
     private void interruptReshard(Move move, Action.InterruptedReshard how) {
