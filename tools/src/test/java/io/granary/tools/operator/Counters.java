@@ -86,6 +86,8 @@ final class Counters extends ClientThreads {
         long uncertain;
         /** When the last acknowledged increment was sent. */
         long servedNanos;
+        /** The test waits for an increment that is sent after this time. */
+        long wantedNanos;
         long refusedNanos;
         String refusal = "";
         /** Why the last request has failed. */
@@ -101,10 +103,15 @@ final class Counters extends ClientThreads {
             try (client) {
                 while (!isStopped()) {
                     boolean served = send("INCR") && (ThreadLocalRandom.current().nextInt(4) > 0 || send("GET"));
-                    int pauseMs = !served ? RETRY_MS : slot == hurriedSlot ? 1 : PACE_MS;
+                    int pauseMs = !served ? RETRY_MS : slot == hurriedSlot || servedNanos < wantedNanos ? 1 : PACE_MS;
                     LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(2 * MILLISECONDS.toNanos(pauseMs)));
                 }
             }
+        }
+
+        void wake() {
+            wantedNanos = Simulation.nowNanos();
+            LockSupport.unpark(thread);
         }
 
         private boolean send(String command) {
@@ -154,24 +161,19 @@ final class Counters extends ClientThreads {
     /** The clients of this slot no longer pause, until {@link #relax}. */
     void hurry(int slot) {
         hurriedSlot = slot;
-        wake(List.of(slot));
+        in(List.of(slot)).forEach(Counter::wake);
     }
 
     void relax() {
         hurriedSlot = -1;
     }
 
-    void wake(Collection<Integer> slots) {
-        in(slots).forEach(counter -> LockSupport.unpark(counter.thread));
-    }
-
     /** Waits until each counter in these slots has taken a new increment. Returns the last failure in each slot that has not. */
     Map<Integer, String> unserved(Collection<Integer> slots, long timeoutMs) {
-        long begunNanos = Simulation.nowNanos();
         List<Counter> waiting = new ArrayList<>(in(slots));
-        wake(slots);
+        waiting.forEach(Counter::wake);
         Pause.until(() -> {
-            waiting.removeIf(counter -> counter.servedNanos >= begunNanos);
+            waiting.removeIf(counter -> counter.servedNanos >= counter.wantedNanos);
             return waiting.isEmpty();
         }, timeoutMs, _ -> Pause.ms(POLL_MS));
         return bySlot(waiting, counter -> counter.failure);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.tools.operator.Action.AddReplica;
+import io.granary.tools.operator.Action.AddShard;
 import io.granary.tools.operator.Action.BusyReplica;
 import io.granary.tools.operator.Action.Ending;
 import io.granary.tools.operator.Action.InterruptedReshard;
@@ -88,6 +89,18 @@ class RedisOperatorTest {
     @Simulated
     void aReplicaBesideItsPrimaryDoesNotCostTheFailover() throws IOException {
         requireNoWait(Persistence.SNAPSHOTS, new AddReplica(0, true), LONG_REST, new LoseMachine(primary(0)));
+    }
+
+    /** The replica with the smaller ID would migrate, so the seeds cover both. */
+    @Simulated(seeds = 2)
+    void theOnlyReplicaOnAnotherMachineDoesNotMigrate() throws IOException {
+        requireNoWait(Persistence.SNAPSHOTS, new AddReplica(0, true), new SwitchOff(oldestReplica(1), Ending.KILL), LONG_REST, LONG_REST,
+                LONG_REST, new LoseMachine(primary(0)));
+    }
+
+    @Simulated
+    void aPrimaryWithoutAReplicaDoesNotWaitForTheReplicaOfAnother() throws IOException {
+        requireNoWait(Persistence.ALWAYS, new AddShard(false), new RestartAll(Ending.KILL, List.of(oldestReplica(0)), false));
     }
 
     @Simulated
