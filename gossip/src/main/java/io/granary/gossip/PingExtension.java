@@ -39,7 +39,7 @@ public sealed interface PingExtension {
     /** The sender's copy of the data of a shard. */
     record Copy(String shard, LogPosition position, Intact intact) implements OfOwners {}
 
-    /** The {@code machine-name} of the sender, which may be empty. Only the nodes of its shard get this. */
+    /** The {@code machine-name} of the sender, which may be empty. */
     record Machine(String name) implements OfOwners {}
 
     /** The latest voter list that the sender knows. Each request and each reply contains it, unless it is {@link VoterList#FIRST}. */

@@ -4,6 +4,8 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Link;
+import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,19 +25,25 @@ import org.jspecify.annotations.Nullable;
  * harmless.
  *
  * <p>A replica that is not meant to take over protects no shard. It does not move, and does not make another replica a spare.
+ *
+ * <p>With a write quorum, a move must not cost an acknowledged write. A replica moves only just after it has heard from its primary, and
+ * never if it is the only one on another machine.
  */
 public final class ReplicaMigration {
 
     private static final long DELAY_MS = 5000;
+    private static final long CONTACT_MS = 200;
 
     private final ClusterState state;
+    private final Messages messages;
     private final OwnRole role;
 
     /** The primaries that should have replicas but have none, each with the time when it was orphaned. */
     private final Map<Node, Long> orphanedMs = new WeakHashMap<>();
 
-    public ReplicaMigration(ClusterState state, OwnRole role) {
+    public ReplicaMigration(ClusterState state, Messages messages, OwnRole role) {
         this.state = state;
+        this.messages = messages;
         this.role = role;
     }
 
@@ -51,10 +59,29 @@ public final class ReplicaMigration {
         boolean spare = siblings > Math.max(settings.migrationBarrier(), 1);
         // a replica that is disconnected from its primary may have the only copy of some writes
         boolean keepsData = settings.writeQuorum() && state.data.replication().silenceMs() > state.settings.nodeTimeoutMs();
-        if (orphan != null && state.downReason.isEmpty() && spare && !keepsData && isCandidate(replicas, siblings, orphan)) {
+        if (orphan != null && state.downReason.isEmpty() && spare && !keepsData && !isOnlyCopyElsewhere(state.myself)
+                && isCandidate(replicas, siblings, orphan) && (!settings.writeQuorum() || hasJustHeard(ownPrimary))) {
             state.notice("Migrating to orphaned master " + orphan);
             role.follow(orphan);
         }
+    }
+
+    /** Pings the primary if its last message is too old. */
+    private boolean hasJustHeard(Node primary) {
+        boolean heard = state.nowMs - primary.dataReceivedMs <= CONTACT_MS && !primary.behind;
+        Link link = primary.openLink();
+        if (!heard && link != null && primary.pingSentMs == 0) {
+            state.keepTicking();
+            messages.probe(link, false);
+        }
+        return heard;
+    }
+
+    /** Whether all other working replicas of its shard run on the primary's machine. Only clusters with a write quorum know machines. */
+    private boolean isOnlyCopyElsewhere(Node replica) {
+        Node primary = replica.primary;
+        return primary != null && !replica.sharesMachine(primary) && state.nodes().stream()
+                .filter(node -> node != replica && node.primary == primary && protects(node)).allMatch(primary::sharesMachine);
     }
 
     /**
@@ -106,6 +133,9 @@ public final class ReplicaMigration {
                 continue;
             }
             int siblings = replicas.getOrDefault(primary, 0);
+            if (siblings >= maxReplicas && isOnlyCopyElsewhere(node)) {
+                continue;
+            }
             int others = siblings < maxReplicas ? 0 : shardsInOneZone(node, orphan, inOtherZones);
             boolean better = others < own || (others == own && node.id.compareTo(state.myself.id) < 0);
             if (siblings > maxReplicas || (siblings == maxReplicas && better)) {

@@ -218,7 +218,11 @@ public final class StepDown {
         if (state.data.isRecovering() || (requiresDurability() && !hasMajorityReplied())) {
             return false;
         }
-        return awaited().isEmpty() || (requiresDurability() && state.records.own() != null && completeness.isProven(state.myself));
+        List<Node> awaited = awaited();
+        // without a record, the voters have listed the nodes of the shard, and a failed node that they omit belongs to another one
+        boolean mayProve = state.records.own() != null ? requiresDurability()
+                : state.settings.replicas().writeQuorum() && awaited.stream().allMatch(Node::isFailing);
+        return awaited.isEmpty() || (mayProve && completeness.isProven(state.myself));
     }
 
     /** Whether a majority of the voters has replied. A sole voter needs the reply of another node, unless all have failed. */

@@ -142,7 +142,7 @@ public final class Gossip {
         this.split = new ShardSplit(state, messages);
         this.bumpRequests = new BumpEpochRequests(state, epochs, epochBump);
         this.election = new Election(state, messages, manual, role, safety);
-        this.migration = new ReplicaMigration(state, role);
+        this.migration = new ReplicaMigration(state, messages, role);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         this.absence = new AbsentSource(state);
         Departures departures = new Departures(state, safety.unresolved());

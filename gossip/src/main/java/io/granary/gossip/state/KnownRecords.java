@@ -151,9 +151,7 @@ public final class KnownRecords {
         }
         List<PingExtension> extensions = new ArrayList<>(List.of(new PingExtension.Fence(fence)));
         extensions.add(new PingExtension.Copy(state.myself.shard(), state.data.position(), intact(state.myself)));
-        if (receiver.shard().equals(state.myself.shard())) {
-            extensions.add(new PingExtension.Machine(state.settings.machine()));
-        }
+        extensions.add(new PingExtension.Machine(state.settings.machine()));
         if (withRecords) {
             Stream.of(state.myself.shard(), receiver.shard()).distinct().map(records::get).filter(Objects::nonNull)
                     .forEach(extensions::add);

@@ -136,7 +136,8 @@ public final class WriteLease {
 
     /** Whether this node is a primary that refuses its clients, because their wait for the lease has timed out. */
     public boolean isOverdue() {
-        return abandoned && leads;
+        State now = state;
+        return now.abandoned && now.leads;
     }
 
     /** Whether clients need the lease, and it does not hold. */
