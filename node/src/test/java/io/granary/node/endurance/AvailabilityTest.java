@@ -412,10 +412,10 @@ class AvailabilityTest {
     }
 
     @Simulated
-    void besideAWitnessARestartedNodeWaitsForTheOtherInSyncNode() throws IOException {
+    void besideAWitnessARestartedNodeServesWithoutTheOtherInSyncNode() throws IOException {
         form(1);
         cutThePowerAndLose(primary);
-        requireOutageUntilAllRun();
+        requireService();
     }
 
     private void requireService() throws IOException {

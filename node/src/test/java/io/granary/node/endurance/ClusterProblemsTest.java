@@ -150,7 +150,7 @@ class ClusterProblemsTest {
 
     @Simulated
     void aShardThatReturnsInPartSaysForWhichNodeItWaits() {
-        DurableCluster.fail(List.of(primary, replica), true);
+        DurableCluster.failUnsynced(List.of(primary, replica));
         replica.start();
         Reported election = awaitProblem(replica, ProblemCode.NO_ELECTION, AT_RISK);
         assertThat(election.nodes()).containsExactly(address(primary));

@@ -29,6 +29,7 @@ final class DurableCluster extends JvmCluster {
     private static final int WAIT_MS = 30_000;
     private static final int START_MS_MAX = 100;
     private static final int ELECTION_MS = 1000;
+    private static final int SYNC_MS = 2000;
 
     final JvmNode p1;
     /** Null in a cluster with fewer shards, as is {@link #p3}. */
@@ -129,6 +130,13 @@ final class DurableCluster extends JvmCluster {
     /** Ends nodes at the same instant. */
     static void fail(List<JvmNode> nodes, boolean withoutPower) {
         sideBySide(nodes, node -> node.kill(withoutPower));
+    }
+
+    /** Cuts the power of nodes that have stopped syncing each write. They lose nothing, but their next processes cannot know that. */
+    static void failUnsynced(List<JvmNode> nodes) {
+        nodes.forEach(node -> assertThat(node.accepts("CONFIG", "SET", "appendfsync", "everysec")).isTrue());
+        Pause.ms(SYNC_MS);
+        fail(nodes, true);
     }
 
     /** Starts the nodes that are down, at almost the same time. */

@@ -133,7 +133,7 @@ class InterruptedKeyMoveTest {
         JvmNode r2 = cluster.newReplica("R2", p2);
         cluster.awaitCountedReplicas();
         assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
-        DurableCluster.fail(List.of(p2, r2), true);
+        DurableCluster.failUnsynced(List.of(p2, r2));
         p2.start();
 
         assertThat(KeyByKeyMove.sets(p2, "NODE", p2)).isFalse();
