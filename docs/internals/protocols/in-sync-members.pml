@@ -5,7 +5,8 @@
  * stored or the proposed one. Node 1 may lose its last writes or its whole volume at any time, and so may the primary when its term ends.
  * The confirmations of node 1, and the target of its recovery, arrive with any delay.
  *
- * In every state, the model tries each election. The winner must have each acknowledged write that any member still has.
+ * In every state, the model tries each election. The winner must have each acknowledged write that any member still has. If the whole set has
+ * replied, the winner may lack a write after the floor, but only if each node of the set has lost it.
  *
  * Each of these macros drops a rule, and the checker must then find a violation.
  * The Java test below a macro checks the same rule in the Java code.
@@ -17,8 +18,10 @@
  *                   InSyncSetTest#aForgottenNodeStillCountsInTheStoredSet
  *   KNOWN_MEMBERS   the last resort asks only the members that the candidate has met
  *                   AvailabilityTest#aRepairedReplicaWaitsForAReplacementThatItHasNeverHeard
- *   SHRINK_TO_ONE   three members may have a set of one
- *                   StoredQuorumTest#threeMembersKeepTwoCopiesUntilOneIsForgotten
+ *   SET_BELOW_FLOOR the replies of the whole set suffice below the floor
+ *                   MissingNodesTest#aPrimaryThatHasLostItsDataWaitsForItsExcludedReplica
+ *   SHRINK_TO_ONE   the set may shrink to the primary despite min-replicas-to-write
+ *                   StoredQuorumTest#minReplicasToWriteKeepsASecondCopy
  */
 
 #define WRITES        2
@@ -35,6 +38,7 @@ byte intact = 15;
 byte forgotten;
 byte acknowledged;
 bit leads = 1;
+bit twoCopies;     /* min-replicas-to-write 1 */
 
 /* The stored record, and the proposed one. They are equal between changes. */
 byte members[2] = 7;
@@ -67,7 +71,12 @@ hidden byte node, r, behind, ahead;
 #ifdef SHRINK_TO_ONE
 #define KEEPS_TWO true
 #else
-#define KEEPS_TWO (SIZE(choice) > 1 || SIZE(JOINED) < 3)
+#define KEEPS_TWO (SIZE(choice) > 1 || !twoCopies)
+#endif
+#ifdef SET_BELOW_FLOOR
+#define HAS_FLOOR true
+#else
+#define HAS_FLOOR (offset[node] >= floors[r])
 #endif
 
 inline damage(n) {
@@ -81,13 +90,15 @@ inline check() {
             if
             :: offset[node] >= floors[r] && !MOST(15 ^ (behind & INTACT), SET) -> assert(offset[node] >= acknowledged)
             :: else -> assert(ahead & MEMBERS || offset[node] >= acknowledged || !(ahead & members[0]))
-            fi
+            fi;
+            assert(!HAS_FLOOR || ahead & sets[r] || offset[node] >= acknowledged || offset[node] >= floors[0] && !MOST(intact, sets[r]))
         }
     }
     skip
 }
 
 init {
+    if :: twoCopies = 1 :: skip fi;
     do
     :: d_step { leads && offset[0] < WRITES -> offset[0]++ }
     :: d_step { leads && !forgotten && offset[1] < offset[0] -> offset[1]++; confirmed = confirmed + (offset[1] > confirmed) }
@@ -95,7 +106,7 @@ init {
     :: d_step { leads -> offset[3] = offset[0] }
     :: d_step {
         leads && MOST(CONFIRMERS, sets[0]) && MOST(CONFIRMERS, sets[1]) ->
-        acknowledged = offset[0]; assert(SIZE(members[0]) < 3 || SIZE(CONFIRMERS) > 1)
+        acknowledged = offset[0]; assert(!twoCopies || SIZE(CONFIRMERS) > 1)
     }
 
     :: atomic {

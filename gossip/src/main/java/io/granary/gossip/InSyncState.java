@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param copies what each Granary node of the shard, including this one, last reported about its data
  * @param unreachable on a primary, the nodes of the shard that it cannot reach on the bus
  * @param colocated the other nodes of the shard that run on this node's machine
+ * @param roundTripMs the longest round trip to a node of the shard, in coarse steps; 0 in a local network
  * @param marked whether the nodes file may contain {@link Intact.Mark#SYNCED}. This node must then confirm only writes that are on its disk
  */
 public record InSyncState(
         @Nullable InSyncRecord latest, Map<NodeId, Intact> copies, Map<NodeId, Unreachable> unreachable, Set<NodeId> colocated,
-        boolean marked, Mandate mandate) {
+        long roundTripMs, boolean marked, Mandate mandate) {
 
-    public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), Set.of(), false, Mandate.NONE);
+    public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), Set.of(), 0, false, Mandate.NONE);
 
     /**
      * What the state machine permits a primary with a write quorum to do.

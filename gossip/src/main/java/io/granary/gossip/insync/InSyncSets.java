@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /** Connects the stored in-sync sets with the bus, the nodes file and replication. */
 public final class InSyncSets {
 
+    /** Jitter below this step publishes no new state. */
+    private static final long ROUND_TRIP_STEP_MS = 250;
+
     private final ClusterState state;
     private final Messages messages;
     private final Integrity integrity;
@@ -179,7 +182,8 @@ public final class InSyncSets {
             return;
         }
         publishedChanges = state.changes();
-        InSyncState now = new InSyncState(state.records.own(), copies(), absent, colocated(), integrity.isMarked(), mandate);
+        InSyncState now = new InSyncState(state.records.own(), copies(), absent, colocated(), roundTripMs(),
+                integrity.isMarked(), mandate);
         if (!now.equals(published)) {
             published = now;
             state.out.addLast(new Output.InSyncChanged(now));
@@ -197,6 +201,11 @@ public final class InSyncSets {
         }
         return shard().filter(node -> node != state.myself && node.sharesMachine(state.myself)).map(node -> node.id)
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private long roundTripMs() {
+        long longestMs = shard().filter(node -> !node.isFailing()).mapToLong(node -> node.roundTrip.ms()).max().orElse(0);
+        return longestMs / ROUND_TRIP_STEP_MS * ROUND_TRIP_STEP_MS;
     }
 
     /** The Granary nodes of this node's shard, if the cluster has records. */

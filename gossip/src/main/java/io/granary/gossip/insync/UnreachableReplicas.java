@@ -57,7 +57,7 @@ final class UnreachableReplicas {
             if (node.dataReceivedMs != peer.receivedMs) {
                 peer.receivedMs = node.dataReceivedMs;
                 peer.silenceMs = 0;
-            } else if (peer.silenceMs < SILENCE_TIMEOUT_MS) {
+            } else if (!isSilent(node, peer)) {
                 peer.silenceMs = Math.max(peer.silenceMs + elapsedMs, -state.settings.nodeTimeoutMs());
             }
         });
@@ -66,6 +66,10 @@ final class UnreachableReplicas {
             // the lease pings Redis and Valkey voters only three times per node timeout
             state.voters.all().stream().filter(Node::isForeign).forEach(this::ping);
         }
+    }
+
+    private static boolean isSilent(Node node, Peer peer) {
+        return peer.silenceMs >= SILENCE_TIMEOUT_MS + node.roundTrip.ms();
     }
 
     private void ping(Node node) {
@@ -86,7 +90,8 @@ final class UnreachableReplicas {
         long beforeMs = contactMs;
         contactMs = Math.max(contactMs, contactMs());
         long elapsedMs = contactMs - beforeMs;
-        return beforeMs <= idleMs ? 0 : elapsedMs > 2 * Pledges.durationMs(state) ? -elapsedMs : elapsedMs;
+        long gapMs = 2 * (Pledges.durationMs(state) + state.voters.roundTripMs());
+        return beforeMs <= idleMs ? 0 : elapsedMs > gapMs ? -elapsedMs : elapsedMs;
     }
 
     /** A primary without slots needs no lease, and pings no voter. */
@@ -105,7 +110,7 @@ final class UnreachableReplicas {
             peer.refusedMs = node.refuses ? Math.min(peer.refusedMs, state.nowMs) : Long.MAX_VALUE;
             if (node.refuses && contactMs() >= peer.refusedMs) {
                 all.put(node.id, Unreachable.REFUSES);
-            } else if (peer.silenceMs >= SILENCE_TIMEOUT_MS) {
+            } else if (isSilent(node, peer)) {
                 all.put(node.id, Unreachable.SILENT);
             }
         });

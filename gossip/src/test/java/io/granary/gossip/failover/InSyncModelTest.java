@@ -34,6 +34,7 @@ final class InSyncModelTest {
             in-sync-members, TRUST_DAMAGED
             in-sync-members, FORGET_SHRINKS
             in-sync-members, KNOWN_MEMBERS
+            in-sync-members, SET_BELOW_FLOOR
             in-sync-members, SHRINK_TO_ONE
             in-sync-members, OLD_TARGET
             in-sync-voters,  CONTESTED_COUNTS

@@ -41,7 +41,7 @@ final class StoredQuorumTest {
 
     private InSyncState state() {
         InSyncRecord stored = latest.term() == TERM ? latest : null;
-        return new InSyncState(latest, copies, Map.of(), Set.of(), false, new InSyncState.Mandate(true, TERM, stored, false));
+        return new InSyncState(latest, copies, Map.of(), Set.of(), 0, false, new InSyncState.Mandate(true, TERM, stored, false));
     }
 
     private void inherit(Set<NodeId> members, NodeId... set) {

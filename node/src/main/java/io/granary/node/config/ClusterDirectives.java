@@ -70,7 +70,7 @@ final class ClusterDirectives {
                             + "`zones`, one of them must be in another availability zone. Use the "
                             + "same value on all nodes.", "no", "majority", "zones").effective(),
             flag("cluster-replica-exclusion", false,
-                    "With `cluster-write-quorum`, lets a primary continue without an unreachable replica, once that replica "
+                    "With `cluster-write-quorum`, lets a primary continue without an unresponsive replica, once that replica "
                             + "can no longer be elected. New writes may then have only one copy (Granary).").effective(),
             flag("cluster-linearizable-reads", false,
                     "Makes reads from a primary linearizable: they see every acknowledged write, and nothing that a failover can roll "

@@ -114,6 +114,13 @@ class InSyncPolicyTest {
         r1.disk().syncMs(150);
         p1.host().delayMs(50);
         assertStableSet(10_000);
+
+        // the primary may exclude the replica before it has measured the new distance
+        r1.host().delayMs(600);
+        Pause.ms(15_000);
+        assertStableSet(15_000);
+        assertThat(r1.ask("INFO", "promise")).contains("write_quorum_counted:1");
+        r1.host().delayMs(0);
         writers.checkWholeCluster();
     }
 

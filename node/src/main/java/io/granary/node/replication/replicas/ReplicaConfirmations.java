@@ -28,11 +28,12 @@ import org.jspecify.annotations.Nullable;
  *     runs a long script or its disk hangs. Only the time counts in which this primary holds its lease. An outage of its own extends the
  *     limit by its length, because TCP's retransmission backoff can delay the connection for as long again.
  * </ul>
+ *
+ * <p>Each of these seconds is extended by the round trip to a distant replica.
  */
 final class ReplicaConfirmations {
 
-    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long OUTSTANDING_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long LAG_MS_MAX = 1000;
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** A longer time between two updates was a stall of this process. A shorter wait is no reason to renew the lease of an idle primary. */
@@ -68,6 +69,7 @@ final class ReplicaConfirmations {
     private final Deque<Sample> samples = new ArrayDeque<>();
     private long updatedNanos;
     private long stepNanos;
+    private long lagNanosMax;
 
     ReplicaConfirmations(LongSetting nodeTimeoutMs, BooleanSetting exclusion, Lease lease, Clock clock) {
         this.nodeTimeoutMs = nodeTimeoutMs;
@@ -76,12 +78,13 @@ final class ReplicaConfirmations {
         this.clock = clock;
     }
 
-    /** Begins an update, with the end of the log and the other nodes of the shard. */
-    void begin(long offset, Set<NodeId> shardNodes) {
+    /** Begins an update, with the end of the log, the other nodes of the shard, and the longest round trip to them. */
+    void begin(long offset, Set<NodeId> shardNodes, long roundTripMs) {
+        lagNanosMax = TimeUnit.MILLISECONDS.toNanos(LAG_MS_MAX + roundTripMs);
         long nowNanos = clock.nanos();
         stepNanos = Math.min(nowNanos - updatedNanos, STEP_NANOS_MAX);
         updatedNanos = nowNanos;
-        samples.removeIf(sample -> nowNanos - sample.nanos > RECENT_NANOS || sample.offset > offset);
+        samples.removeIf(sample -> nowNanos - sample.nanos > lagNanosMax || sample.offset > offset);
         if (samples.isEmpty() || nowNanos - samples.getLast().nanos >= SAMPLE_NANOS) {
             samples.add(new Sample(nowNanos, offset));
         }
@@ -111,7 +114,7 @@ final class ReplicaConfirmations {
             progress.outstanding = true;
             boolean unreachable = bus != null && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
             progress.unresponsive = (bus == Unreachable.REFUSES && !connected) || unreachable
-                    || progress.outstandingNanos >= OUTSTANDING_NANOS_MAX;
+                    || progress.outstandingNanos >= lagNanosMax;
         }
     }
 

@@ -277,7 +277,7 @@ public final class WriteQuorumGate implements QuorumContext {
         others.addAll(state.copies().keySet());
         others.remove(now.myself().id());
         long end = stream.offset();
-        confirmations.begin(end, others);
+        confirmations.begin(end, others, state.roundTripMs());
         // while this primary serves no write, an exclusion would only prevent a failover
         boolean serves = now.ok() && !condition.loading();
         for (NodeId replica : others) {
