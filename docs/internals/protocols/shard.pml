@@ -8,8 +8,8 @@
  * - A folder is set back, unless it has the last copy of the write.
  * - A disk hangs: each step may be left out for any time, and so may a sync.
  *
- * An election and an exclusion are one step each, because in-sync-votes.pml and voters.pml have the voters. The model leaves out the
- * offsets of different histories, and quorums that need only some of the counted replicas.
+ * An election and an exclusion are one step each, because in-sync-votes.pml and voters.pml have the voters, and lease.pml the pledges. The
+ * model leaves out the offsets of different histories, and quorums that need only some of the counted replicas.
  *
  * Each of these macros weakens a rule, and the checker must then find a loss.
  * The Java test below a macro fails if the Java code gets the same change.
