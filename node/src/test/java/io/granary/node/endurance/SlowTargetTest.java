@@ -67,7 +67,7 @@ class SlowTargetTest {
         }
     }
 
-    /** Each of the 500 rounds takes 640 ms. Even the last one counts as quick only below 630 ms. */
+    /** Each round takes 640 ms, so further ones would not make the pause shorter. */
     @Simulated
     void aMoveEndsAlthoughNoRoundIsQuick() {
         try (DurableCluster cluster = new DurableCluster(60_000)) {
@@ -76,8 +76,7 @@ class SlowTargetTest {
             cluster.p2.host().delayMs(320);
             assertThat(cluster.beginsMoveTo(cluster.p2)).isTrue();
 
-            await().atLeast(Duration.ofSeconds(320)).atMost(Duration.ofMinutes(7)).pollInterval(Duration.ofSeconds(1))
-                    .until(() -> cluster.p2.view().isMine(DurableCluster.SLOT));
+            await().atMost(Duration.ofSeconds(15)).until(() -> cluster.p2.view().isMine(DurableCluster.SLOT));
             cluster.p2.host().delayMs(0);
             cluster.await("the key has moved", () -> cluster.p2.ask("GET", "{b}").equals("1"));
         }

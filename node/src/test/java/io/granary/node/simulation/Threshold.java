@@ -105,7 +105,7 @@ public enum Threshold {
     /** The source pauses its scan of the slots. */
     CROWDED_EXPORT("node/slotmigration/SlotExportQueue.count", "READY_BYTES", 256),
     /** The source sends more changes before it pauses writes. */
-    FURTHER_CATCH_UP("node/slotmigration/ExportStream.catchUp", "NEARLY_EVEN_BYTES", 64),
+    FURTHER_CATCH_UP("node/slotmigration/ExportStream.hasCaughtUp", "NEARLY_EVEN_BYTES", 64),
     /** The target waits for its replicas. */
     IMPORT_WINDOW("node/slotmigration/ImportThrottle.waits", "windowBytes", 256),
     /** The target saves. */
