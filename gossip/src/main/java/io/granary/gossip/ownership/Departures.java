@@ -38,7 +38,7 @@ public final class Departures {
         private long addedMs;
 
         /** When the last slot was added, or when this node last saw a sign of a failure. */
-        private long calmSinceMs;
+        private long healthySinceMs;
 
         Departure(String shard) {
             this.shard = shard;
@@ -79,7 +79,7 @@ public final class Departures {
         Departure departure = byTarget.computeIfAbsent(target, _ -> new Departure(target.shard()));
         departure.slots = departure.slots.plus(slots);
         departure.addedMs = state.nowMs;
-        departure.calmSinceMs = state.nowMs;
+        departure.healthySinceMs = state.nowMs;
         return departure;
     }
 
@@ -192,8 +192,8 @@ public final class Departures {
             }
         }
         if (target.isReplica() || !state.downReason.isEmpty() || isInDoubt(target) || isInDoubt(state.shardPrimary())) {
-            departure.calmSinceMs = state.nowMs;
-        } else if (isCalm(target, departure, state.myself.isPrimary() ? 2 : 4)) {
+            departure.healthySinceMs = state.nowMs;
+        } else if (isHealthyFor(target, departure, state.myself.isPrimary() ? 2 : 4)) {
             // a replica waits longer than its primary, which may be about to reclaim slots
             forget(departure.slots.minus(state.myself.isPrimary() ? unclaimed(departure.awaited) : SlotSet.EMPTY));
         }
@@ -204,8 +204,9 @@ public final class Departures {
                 || primary.failureReports.values().stream().anyMatch(atMs -> state.nowMs - atMs < state.settings.nodeTimeoutMs());
     }
 
-    private boolean isCalm(Node target, Departure departure, int nodeTimeouts) {
-        return target.answeredPingSentMs - Math.max(departure.calmSinceMs, state.startedMs) > nodeTimeouts * state.settings.nodeTimeoutMs();
+    private boolean isHealthyFor(Node target, Departure departure, int nodeTimeouts) {
+        long healthyMs = target.answeredPingSentMs - Math.max(departure.healthySinceMs, state.startedMs);
+        return healthyMs > nodeTimeouts * state.settings.nodeTimeoutMs();
     }
 
     /**
@@ -230,7 +231,7 @@ public final class Departures {
         byTarget.forEach((target, departure) -> {
             Node successor = successorOf(target, departure);
             SlotSet slots = successor != null ? unclaimed(departure.slots).plus(departure.slots.and(target.slots()))
-                    : isCalm(target, departure, 2) ? unclaimed(departure.awaited) : SlotSet.EMPTY;
+                    : isHealthyFor(target, departure, 2) ? unclaimed(departure.awaited) : SlotSet.EMPTY;
             Node holder = successor != null ? successor : target;
             if (!slots.isEmpty() && !elections.mayHaveUnknownSuccessor(holder)) {
                 abandoned.merge(holder, slots, SlotSet::plus);

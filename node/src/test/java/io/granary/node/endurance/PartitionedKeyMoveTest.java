@@ -95,7 +95,9 @@ class PartitionedKeyMoveTest {
         operator.run(() -> Thread.startVirtualThread(() -> operate(steps)));
         List<Partition> partitions = Stream.of(List.of(source, r2, target), List.of(source, target), List.of(source, target, r3),
                         List.of(source), List.of(target), List.of(r2, target))
-                .flatMap(minority -> Stream.of(Sequel.values()).map(sequel -> new Partition(minority, sequel))).toList();
+                .flatMap(minority -> Stream.of(Sequel.values()).map(sequel -> new Partition(minority, sequel)))
+                // the source has excluded R2 by then, so its shard must wait for it
+                .filter(partition -> !partition.equals(new Partition(List.of(r2, target), Sequel.SOURCE_DIES))).toList();
         moments.awaitCase(partitions).ifPresent(partition -> suffer(partition, operator));
         cluster.await("the move ends", move::ends);
         writers.checkWholeCluster();

@@ -81,7 +81,8 @@ public final class Payloads implements AutoCloseable {
         try {
             return read(into);
         } catch (ErrorReply refused) {
-            if (refused.is("ASK")) {
+            // while keys return to their owner, its holder answers MOVED for a missing key, and the owner TRYAGAIN
+            if (refused.is("ASK") || refused.is("MOVED") || refused.is("TRYAGAIN")) {
                 return false;
             }
             throw refused;

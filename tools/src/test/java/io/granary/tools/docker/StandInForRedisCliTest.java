@@ -106,6 +106,7 @@ class StandInForRedisCliTest {
             assertThat(cli("-c", "GET", "{foo}new")).isEqualTo("sent on twice\n");
             assertThat(ask(0, "DBSIZE")).isEqualTo("1");
         } finally {
+            ask(0, "FLUSHALL");
             ask(0, "CLUSTER", "SETSLOT", SLOT, "STABLE");
             ask(1, "CLUSTER", "SETSLOT", SLOT, "STABLE");
         }

@@ -40,7 +40,7 @@ class FixVerbTest extends EmbeddedStories {
         requireAllAt(1);
     }
 
-    /** As redis-cli --cluster fix leaves the slot, after which a client has written a key again. */
+    /** The target has claimed the slot too early, after which a client has written a key again. */
     @Simulated
     void oneConflictKeepsNoOtherKeyHidden() throws IOException {
         tell(1, "CLUSTER", "SETSLOT", 0, "NODE", id(1));
@@ -57,14 +57,27 @@ class FixVerbTest extends EmbeddedStories {
 
     @Simulated
     void theKeysOfASlotThatWasClosedTooEarlyAreNamedAndComeBack() throws IOException {
+        tell(1, "CLUSTER", "SETSLOT", 0, "NODE", id(1));
+        await().until(() -> !cluster.node(0).view().isMine(0));
+        tell(0, "CLUSTER", "SETSLOT", 0, "STABLE");
+
+        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("problems"), "code")).containsExactly("stray-keys");
+        assertThat(Run.of("reshard", any, "--to", id(0), "--ranges", "0", "--yes").err()).contains("granary fix");
+
+        Run.expecting(0, "fix", any, "--yes");
+        requireAllAt(1);
+        Run.expecting(0, "check", any);
+    }
+
+    @Simulated
+    void aMoveThatWasCancelledOnBothSidesIsCompleted() throws IOException {
         tell(0, "CLUSTER", "SETSLOT", 0, "STABLE");
         tell(1, "CLUSTER", "SETSLOT", 0, "STABLE");
 
-        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("problems"), "code")).containsExactly("stray-keys");
-        assertThat(Run.of("reshard", any, "--to", id(1), "--ranges", "0", "--yes").err()).contains("granary fix");
+        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("problems"), "code")).contains("slot-open");
 
         Run.expecting(0, "fix", any, "--yes");
-        requireAllAt(0);
+        requireAllAt(1);
         Run.expecting(0, "check", any);
     }
 
