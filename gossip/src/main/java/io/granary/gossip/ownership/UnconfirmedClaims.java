@@ -165,7 +165,10 @@ public final class UnconfirmedClaims {
         }
         Node primary = state.myself.isPrimary() ? state.myself : state.myself.primary;
         unconfirmed.keySet().removeIf(slot -> state.owner(slot) != primary);
-        // The primary of a replica runs the confirmation, and does not send the result to the replica.
+        // The primary of a replica runs the confirmation, and does not send the result to the replica. It cannot succeed in a minority.
+        if (state.myself.isReplica() && !state.downReason.isEmpty()) {
+            unconfirmed.replaceAll((_, each) -> new Arrival(each.source, state.nowMs, each.confirmed));
+        }
         unconfirmed.values().removeIf(each -> (each.confirmed || state.myself.isReplica()) && isSettled(each));
         if (confirmation != null) {
             confirmation.request();

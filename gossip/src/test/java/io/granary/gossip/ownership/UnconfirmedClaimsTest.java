@@ -127,6 +127,23 @@ final class UnconfirmedClaimsTest {
         assertEquals(replica.id(), target.view.importingFrom(SLOT).id());
     }
 
+    /** Otherwise the replica would delete the keys if it replaced the target. */
+    @Test
+    @Tag("system")
+    void aReplicaOfTheTargetReopensTheSlotAfterALongPartition() {
+        Machine listener = hood.replicaOf(target);
+        hood.isolate(target, listener);
+        listener.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotImporting(SLOT, source.id().hex())));
+        listener.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotNode(SLOT, target.id().hex(), false)));
+        close(target);
+        elect();
+        hood.pass(3 * Neighbourhood.NODE_TIMEOUT_MS);
+        hood.heal();
+        hood.pass(3000);
+        assertEquals(replica, ownerSeenBy(listener));
+        assertEquals(replica.id(), listener.view.importingFrom(SLOT).id());
+    }
+
     /** The source would give the slot up, and no node would claim it. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
