@@ -293,8 +293,8 @@ final class MessageHandler {
         if (newest) {
             Node predecessor = sender.primary;
             updateRole(sender, header);
-            claims.onHeartbeat(sender, header);
             updateSlots(link, sender, header, predecessor);
+            claims.onHeartbeat(sender, header);
             sender.claimOnlyAnnounced = false;
             epochs.resolveCollision(sender, header.configEpoch());
             votes.onReply(sender);

@@ -131,7 +131,7 @@ final class StoredState {
         if (peer != null) {
             SlotSet owned = state.shardPrimary().slots();
             unconfirmed.restore(peer, slots.and(owned));
-            departures.restore(peer, slots.minus(owned));
+            departures.record(peer, slots.minus(owned));
         }
     }
 

@@ -29,10 +29,13 @@ public final class Departures {
         private final String shard;
         private SlotSet slots = SlotSet.EMPTY;
 
-        /** The slots that the target has claimed in a greater epoch than this shard's. */
+        /**
+         * The slots that the target's own heartbeats have claimed in a greater epoch than this shard's. An UPDATE does not count: older
+         * heartbeats may follow it, and would look like a withdrawal.
+         */
         private SlotSet claimed = SlotSet.EMPTY;
 
-        /** The slots that it is known not to have claimed yet. After a restart, a slot is in neither set. */
+        /** The slots that an operator has assigned to the target, and that it has not claimed yet. */
         private SlotSet awaited = SlotSet.EMPTY;
 
         private long addedMs;
@@ -60,11 +63,10 @@ public final class Departures {
         this.elections = elections;
     }
 
-    /** Records slots that the target has taken with its claim. */
-    void claimedBy(Node target, SlotSet slots) {
+    /** Records slots that a claim has taken, or that an earlier process has stored. */
+    public void record(Node target, SlotSet slots) {
         if (!slots.isEmpty()) {
-            Departure departure = add(target, slots);
-            departure.claimed = departure.claimed.plus(slots);
+            add(target, slots);
         }
     }
 
@@ -103,7 +105,7 @@ public final class Departures {
             byTarget.values().stream().filter(each -> state.nowMs - each.addedMs > state.settings.nodeTimeoutMs())
                     .forEach(each -> forget(each.slots.and(header.slots())));
         }
-        claimedBy(sender, header.slots().and(ofPredecessors(sender)));
+        record(sender, header.slots().and(ofPredecessors(sender)));
         Departure departure = byTarget.get(sender);
         if (departure == null) {
             return;
@@ -137,13 +139,6 @@ public final class Departures {
             }
         });
         return stored;
-    }
-
-    /** Restores the slots of an earlier process. */
-    public void restore(Node target, SlotSet slots) {
-        if (!slots.isEmpty()) {
-            add(target, slots);
-        }
     }
 
     /**

@@ -189,7 +189,7 @@ public final class SlotClaims {
             }
         }
         if (owner == state.shardPrimary() && !claimer.shard().equals(state.myself.shard()) && !state.open.migrating.isEmpty()) {
-            departures.claimedBy(claimer, slots.filter(state.open.migrating::containsKey));
+            departures.record(claimer, slots.filter(state.open.migrating::containsKey));
         }
         if (claimer == state.myself.primary && !state.open.importing.isEmpty()) {
             slots.forEach(unconfirmed::arrived);
@@ -236,7 +236,7 @@ public final class SlotClaims {
                 || state.settings.replicas().allowMigration();
     }
 
-    /** Called for the newest heartbeat of a node, before its claim is applied. */
+    /** Called for the newest heartbeat of a node, after its claim was applied. */
     public void onHeartbeat(Node sender, BusHeader header) {
         departures.onHeartbeat(sender, header);
     }

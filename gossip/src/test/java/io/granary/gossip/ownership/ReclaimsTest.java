@@ -1,5 +1,6 @@
 package io.granary.gossip.ownership;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -86,8 +87,8 @@ final class ReclaimsTest {
     private void assertOpenAgain(Machine owner, Machine holder) {
         settle();
         assertOwner(owner);
-        assertEquals(holder.id(), owner.view.migratingTo(SLOT).id());
-        assertEquals(owner.id(), holder.view.importingFrom(SLOT).id());
+        assertEquals(holder.id(), requireNonNull(owner.view.migratingTo(SLOT)).id());
+        assertEquals(owner.id(), requireNonNull(holder.view.importingFrom(SLOT)).id());
         assertEquals(List.of(), holder.dropped);
     }
 

@@ -70,6 +70,20 @@ final class SlotClaimsTest {
         assertEquals(a.id, owner(4));
     }
 
+    /** The heartbeat was delayed by a partition. Had it withdrawn the claim, this node would forget the slot. */
+    @Test
+    void aHeartbeatFromBeforeTheReportedClaimOfATargetWithdrawsNothing() {
+        subject.ask(new OperatorRequest.AddSlots(new int[] {100, 101}));
+        claims(a, 3, SlotSet.range(0, 9));
+        assertEquals("OK", subject.ask(new OperatorRequest.SetSlotMigrating(100, a.id.hex())));
+        b.send(b.link, new BusMessage.Update(b.header(), 3, a.id, SlotSet.of(100)));
+        assertEquals(a.id, owner(100));
+
+        a.ping();
+        subject.ask(new OperatorRequest.SaveConfig());
+        assertTrue(subject.lastSave().text().contains(" arrivals " + a.id + ":100"), subject.lastSave()::text);
+    }
+
     /** A former replica of Redis 7.0 has no shard ID of its own, so it seems to be a primary of the same shard. */
     @Test
     void aFormerReplicaWithOtherSlotsDoesNotBlockAFailover() {

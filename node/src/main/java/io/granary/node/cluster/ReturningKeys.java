@@ -116,7 +116,7 @@ final class ReturningKeys implements AutoCloseable {
             }
             try {
                 return holder.isUnreachable() ? UNKNOWN : count(holder, slot);
-            } catch (IOException failure) {
+            } catch (IOException | RejectedExecutionException failure) {
                 NodeConnection broken = connections.remove(holder.id());
                 if (broken != null) {
                     broken.close();

@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import static io.granary.node.endurance.DurableCluster.SLOT;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
@@ -79,7 +80,7 @@ class ReversedKeyMoveTest {
         assertThat(r2.ask("GET", LEFT)).startsWith("ASK ");
 
         p2.start();
-        cluster.await("P1 knows R2", () -> p1.view().importingFrom(SLOT).id().equals(r2.id()));
+        cluster.await("P1 knows R2", () -> requireNonNull(p1.view().importingFrom(SLOT)).id().equals(r2.id()));
         fix(r2, p1, LEFT);
     }
 

@@ -70,7 +70,7 @@ class RedisCliFixTest extends ClusterStories {
             List<Long> replies = load.history().acks().stream().filter(ack -> load.key(ack.write()).equals(key)).map(Ack::reply)
                     .map(Long::valueOf).toList();
             assertThat(replies).as(key).doesNotHaveDuplicates().allMatch(reply -> reply > START);
-            assertThat(Long.parseLong(RedisTools.get(cluster, key))).as(key).isGreaterThanOrEqualTo((long) START + replies.size());
+            assertThat(RedisTools.get(cluster, key)).as(key).asLong().isGreaterThanOrEqualTo((long) START + replies.size());
         }
     }
 
