@@ -31,8 +31,8 @@ final class Phrases {
 
     /** As {@link #addresses}, each with its ID as the table of {@code status} shows it. */
     static String identities(List<NodeReport> nodes) {
-        return listed(nodes.stream().map(node -> addresses(List.of(node))
-                + (node.address().port() == 0 || !node.hasEntry() ? "" : " (" + node.id().substring(0, NodeEntry.SHORT_ID) + ")")).toList());
+        return listed(nodes.stream().map(node -> node.address().port() == 0 || !node.hasEntry() ? addresses(List.of(node))
+                : node.address() + " (" + node.id().substring(0, NodeEntry.SHORT_ID) + ")").toList());
     }
 
     static String capitalized(String clause) {

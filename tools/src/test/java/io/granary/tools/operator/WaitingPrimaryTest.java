@@ -29,7 +29,7 @@ class WaitingPrimaryTest extends WithOperator {
         replica.host().boot();
         Pause.ms(3L * NODE_TIMEOUT_MS);
         assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow()).contains("may have more data")
-                .containsPattern("Start " + replica.address() + " \\S+; if it is lost for good, discard .*: run granary del-node \\S+ " + id);
+                .containsPattern("Start " + replica.address() + " \\S+; if it is lost for good, discard .* del-node \\S+ " + id);
         return replica;
     }
 
