@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,10 +37,14 @@ class RedisOperatorTest {
     private static final String SIX_MACHINES = "ab cd ef";
     private static final int NODE_TIMEOUT_MS = 2000;
 
-    private final RandomGenerator random = new SplittableRandom(Simulation.isRunning() ? Simulation.seed() : 0);
-
     @TempDir
     private Path folders;
+    private RandomGenerator random;
+
+    @BeforeEach
+    void seed() {
+        random = new SplittableRandom(Simulation.seed());
+    }
 
     @Simulated(seeds = 4)
     void anyStory() throws IOException {
@@ -91,8 +96,7 @@ class RedisOperatorTest {
         requireNoWait(Persistence.SNAPSHOTS, new AddReplica(0, true), LONG_REST, new LoseMachine(primary(0)));
     }
 
-    /** The replica with the smaller ID would migrate, so the seeds cover both. */
-    @Simulated(seeds = 2)
+    @Simulated
     void theOnlyReplicaOnAnotherMachineDoesNotMigrate() throws IOException {
         requireNoWait(Persistence.SNAPSHOTS, new AddReplica(0, true), new SwitchOff(oldestReplica(1), Ending.KILL), LONG_REST, LONG_REST,
                 LONG_REST, new LoseMachine(primary(0)));
@@ -116,7 +120,7 @@ class RedisOperatorTest {
 
     private Plan anyPlan() {
         return new Plan(any(random, SIX_MACHINES, SIX_MACHINES, SIX_MACHINES, "ab bc ca", "ab bc ca", "abc bca cab", "a b c"),
-                any(random, Persistence.values()), any(random, 1000, 2000, 2000, 5000), random.nextBoolean());
+                any(random, Persistence.values()), any(random, 1000, 1000, 2000, 2000, 2000, 5000, 15_000), random.nextBoolean());
     }
 
     private void requireNoWait(Persistence persistence, Action... actions) throws IOException {
