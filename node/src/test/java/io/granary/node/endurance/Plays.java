@@ -72,7 +72,7 @@ public final class Plays {
     }
 
     /** The other plays keep the timing of an idle machine, in which a node takes its steps without a gap. */
-    private static void preemptInSomePlays() {
+    public static void preemptInSomePlays() {
         if (Math.floorMod(Simulation.seed(), SEEDS_PER_PREEMPTION_CYCLE) > SEEDS_PER_PREEMPTION_CYCLE / 2) {
             Simulation.preemptThreads();
         }

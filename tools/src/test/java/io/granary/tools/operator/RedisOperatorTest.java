@@ -6,6 +6,7 @@ import static io.granary.tools.operator.Action.Role.primary;
 import static io.granary.tools.operator.Action.any;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.endurance.Plays;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.tools.operator.Action.AddReplica;
@@ -48,6 +49,7 @@ class RedisOperatorTest {
 
     @Simulated(seeds = 4)
     void anyStory() throws IOException {
+        Plays.preemptInSomePlays();
         Plan plan = anyPlan();
         Stream<Action> operations = Stream.generate(() -> Action.random(random, plan.nodeTimeoutMs()))
                 .limit(random.nextInt(2, OPERATIONS_MAX + 1)).flatMap(actions -> actions);
@@ -61,6 +63,7 @@ class RedisOperatorTest {
 
     @Simulated(seeds = 3)
     void fixFinishesAnInterruptedReshard() throws IOException {
+        Plays.preemptInSomePlays();
         assertThat(play(anyPlan(), InterruptedReshard.random(random))).as("waits").isEmpty();
     }
 
