@@ -21,6 +21,9 @@ public enum DataChange {
     /** The start is complete, so this node allows syncs in any role. This follows the output that sets its role. */
     STARTED,
 
+    /** An operator has forced the promotion that follows, and has given up the writes that this node lacks. */
+    FORCED,
+
     /** The data may belong to another shard. */
     NEWCOMER,
 

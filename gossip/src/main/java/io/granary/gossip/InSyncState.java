@@ -26,16 +26,11 @@ public record InSyncState(
      * @param leads false while this node must not acknowledge any write
      * @param term the term in which this primary may propose records, or {@link ReplicationStatus#NO_EPOCH}
      * @param stored the last record of this term that a majority of the voters has stored
-     * @param forced whether an operator has forced a failover, and thereby given up the writes that only other members have
+     * @param forced whether an operator has forced the removal of the unreachable members
      */
     public record Mandate(boolean leads, long term, @Nullable InSyncRecord stored, boolean forced) {
 
         public static final Mandate NONE = new Mandate(false, ReplicationStatus.NO_EPOCH, null, false);
-    }
-
-    /** Whether only an operator may give up the acknowledged writes of a node. */
-    public boolean protectsWritesOf(NodeId node) {
-        return latest != null && latest.members().contains(node) && !mandate.forced();
     }
 
     /** Whether a node is in the set, and has caught up since its start. */

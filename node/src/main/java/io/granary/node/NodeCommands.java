@@ -152,7 +152,7 @@ final class NodeCommands {
         Replication replication = copies.replication();
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
-        ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication, peers::view);
+        ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), peers::view);
         DuplicateReplicas duplicates = new DuplicateReplicas(replicas, peers::view, () -> peers.cluster().diagnostics().duplicates());
         families.add(new ReplicaCommands(replicas, replication, peers.protection(), peers.ports(), older, forgotten, duplicates,
                 clients.scripting().functions()::requireLoadable, base.log()).table());

@@ -232,6 +232,9 @@ public final class OwnRole {
     public void publishPromotion() {
         if (published != null && state.myself.isPrimary() && !state.data.isBehind()) {
             published = null;
+            if (state.failover.forced) {
+                state.data.forced();
+            }
             state.out.add(new Output.Promote(state.myself.configEpoch()));
         }
     }

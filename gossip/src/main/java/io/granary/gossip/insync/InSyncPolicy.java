@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <li>A replica on the primary's machine counts only while no replica elsewhere keeps up. Otherwise that machine would have a majority of
  *     the set, and its loss would stop the shard.
  * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica keeps up. Otherwise it could be the only
- *     survivor with an acknowledged write, and no replica could be elected.
+ *     survivor with an acknowledged write, and no replica could be elected. The previous rule takes precedence.
  * </ol>
  */
 final class InSyncPolicy {

@@ -135,16 +135,14 @@ final class Leadership {
             }
         }
         if (state.failover.forced && (stored != null || state.myself.isReplica() || !state.settings.replicas().writeQuorum())
-                && !hasMemberInEarlierTerm()) {
+                && !hasFailingMember()) {
             state.failover.forced = false;
         }
     }
 
-    /** Such a member has yet to be removed, or to give up the writes that a forced failover has discarded. */
-    private boolean hasMemberInEarlierTerm() {
+    private boolean hasFailingMember() {
         InSyncRecord record = state.records.own();
-        return record != null && state.nodes().stream().filter(node -> record.members().contains(node.id))
-                .anyMatch(node -> node.isFailing() || node.copy == null || node.copy.position().term() < term);
+        return record != null && state.nodes().stream().anyMatch(node -> node.isFailing() && record.members().contains(node.id));
     }
 
     /** Called after every input. */

@@ -15,7 +15,7 @@ public final class OwnFailover {
     /** The term that this node has won during the current input, even as a primary; otherwise {@link ReplicationStatus#NO_EPOCH}. */
     public long wonTerm = ReplicationStatus.NO_EPOCH;
 
-    /** Whether an operator has forced a failover or a voter list, and members of the shard may not have followed yet. */
+    /** Whether an operator has forced a failover or a voter list, and unreachable nodes may still be members of the shard. */
     public boolean forced;
 
     /** Whether this primary was re-elected, and the voters have no record of the new term yet. */

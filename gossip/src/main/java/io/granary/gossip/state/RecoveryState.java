@@ -132,6 +132,11 @@ public final class RecoveryState {
         publish(DataChange.RESTARTED_ALONE);
     }
 
+    /** Called before a promotion that an operator has forced. */
+    public void forced() {
+        publish(DataChange.FORCED);
+    }
+
     /** Called when this node has loaded its files. {@code doubted} says whether they may lack acknowledged writes. */
     public void start(boolean doubted) {
         starting = true;

@@ -317,6 +317,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
             }
             case PRESUMED -> replicas.refuseSyncs(Refused.MEMBERS);
             case ACCEPTED, ACCEPTED_ALONE -> acceptFiles(change == DataChange.ACCEPTED_ALONE);
+            case FORCED -> roles.execute(replication.dataset()::forced);
             case STARTED -> roles.execute(() -> replicas.refuseSyncs(Refused.NONE));
             case NEWCOMER, ARRIVED, SETTLED -> {
                 replication.dataset().newcomer(change == DataChange.NEWCOMER);

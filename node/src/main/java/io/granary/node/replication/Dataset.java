@@ -413,6 +413,11 @@ public final class Dataset {
         ids.beginBranch();
     }
 
+    /** An operator has forced the next promotion of this node. */
+    public void forced() {
+        ids.markForced();
+    }
+
     /** The files of this node may lack writes. To be called before they are loaded. */
     public void startedBehind() {
         behind = true;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * began. The ID is stored and sent with the data, so this needs no format of its own.
  *
  * <pre>
- * 14 digits   random; in a branch: the mark b0a, 5 digits that name the branch, and 6 random ones
+ * 14 digits   random; in a branch: the mark b0a, 5 digits that name the branch, and 6 random ones;
+ *             after a forced promotion, the digits 9 to 11 are the mark f0c
  *  6 digits   the beginning of the shard ID, because the epochs of other shards and clusters mean nothing here
  *  8 digits   the lowest 32 bits of the config epoch of the primary, or its reserved term
  * 12 digits   the lowest 48 bits of the offset
@@ -23,11 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node that restarts and reaches no other one cannot verify that its directory is current. Its history is a new <em>branch</em>,
  * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
+ *
+ * <p>A <em>forced</em> history records that an operator has given up the writes that it lacks.
  */
 public final class HistoryIds implements Supplier<String> {
 
     private static final String BRANCH_MARK = "b0a";
     private static final int BRANCH_DIGITS = 8;
+    private static final String FORCED_MARK = "f0c";
     private static final int SHARD_AT = 14;
     private static final int EPOCH_AT = 20;
     private static final int OFFSET_AT = 28;
@@ -40,6 +44,7 @@ public final class HistoryIds implements Supplier<String> {
     private final Supplier<String> currentId;
     /** The branch that this process has started; empty if there is none, or once the node has become a replica. */
     private volatile String ownBranch = "";
+    private volatile boolean forced;
 
     /**
      * @param randomIds supplies 40 random hexadecimal digits per call
@@ -64,6 +69,17 @@ public final class HistoryIds implements Supplier<String> {
     /** Makes the next IDs use the branch of the history that this node follows. */
     void followBranch() {
         ownBranch = "";
+        forced = false;
+    }
+
+    /** Marks the next IDs as forced, until this node becomes a replica. */
+    void markForced() {
+        forced = true;
+    }
+
+    /** Whether an ID has the mark of a forced promotion. */
+    static boolean isForced(String id) {
+        return id.startsWith(FORCED_MARK, BRANCH_DIGITS);
     }
 
     /** The branch of the next IDs; empty for none. */
@@ -131,7 +147,8 @@ public final class HistoryIds implements Supplier<String> {
         String random = randomIds.get();
         // without a branch, the random digits must not look like one
         String start = branch().isEmpty() && random.startsWith(BRANCH_MARK) ? "0" : branch();
-        String name = start + random.substring(start.length());
+        String mark = forced ? FORCED_MARK : isForced(random) ? "0" : "";
+        String name = start + random.substring(start.length(), BRANCH_DIGITS) + mark + random.substring(BRANCH_DIGITS + mark.length());
         HexFormat hex = HexFormat.of();
         return view == null || epoch == NO_EPOCH ? name
                 : name.substring(0, SHARD_AT) + hex.toHexDigits(shardDigits(view, epoch), EPOCH_AT - SHARD_AT)

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]] [MAXMEMORY bytes]}. With FSYNC, the write quorum of the
  * primary counts the synced offset instead of the applied one. MAXMEMORY is sent only when the limit has changed. Other servers ignore
- * both.
+ * both. They also ignore {@code REPLCONF ACK LEAVING}, with which a replica that shuts down asks the write quorum not to wait for it.
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 
@@ -107,6 +107,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         sentFsyncAlways = always;
         sentSyncedOffset = onDisk;
         if (!replication.mayConfirm()) {
+            channel.writeAndFlush(Unpooled.wrappedBuffer(RequestEncoder.encode("REPLCONF", "ACK", "LEAVING")), channel.voidPromise());
             return;
         }
         String[] args = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}

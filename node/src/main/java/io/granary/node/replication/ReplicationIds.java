@@ -87,6 +87,12 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
                 .anyMatch(each -> next <= Long.parseLong(each.substring(named.length())));
     }
 
+    /** Whether this history is known to have left history {@code other} before {@code next}, and no operator has forced it to since. */
+    public boolean hasLost(String other, long next) {
+        Stream<String> later = Stream.concat(Stream.of(id), Stream.of(ancestors().split(","))).takeWhile(each -> !each.startsWith(other));
+        return includes(other, 0) && !includes(other, next) && later.noneMatch(HistoryIds::isForced);
+    }
+
     /** Whether the history has or had this ID, up to any offset. */
     public boolean knows(String other) {
         return other.equalsIgnoreCase(id) || endOf(other) >= 0;

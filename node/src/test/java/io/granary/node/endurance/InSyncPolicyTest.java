@@ -88,6 +88,21 @@ class InSyncPolicyTest {
     }
 
     @Simulated
+    void aReplicaThatShutsDownIsNotAwaitedDuringItsFinalSave() throws IOException, InterruptedException {
+        start(DEFAULT_TIMEOUT_MS, "--appendonly", "no", "--save", "3600 1");
+        writers.steady();
+        r1.disk().syncMs(1000);
+        int seen = Simulation.lines().size();
+        Thread shutdown = Thread.startVirtualThread(r1::terminate);
+        Simulation.awaitLogged("Saving the final RDB snapshot", seen);
+
+        long savingNanos = System.nanoTime();
+        assertThat(p1.ask("SET", "{b}", "value")).isEqualTo("OK");
+        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - savingNanos)).isLessThan(500);
+        shutdown.join();
+    }
+
+    @Simulated
     void aReplicaOnThePrimarysMachineNeverReplacesOneElsewhere() throws IOException {
         start(SHORT_TIMEOUT_MS, "--machine-name", "elsewhere");
         JvmNode beside = cluster.newReplica("R1b", p1);

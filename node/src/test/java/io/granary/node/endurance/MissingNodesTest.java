@@ -67,12 +67,13 @@ class MissingNodesTest {
     @Simulated
     void aReplicaConfirmsNothingThatTheFilesOfItsShutdownLack() throws IOException, InterruptedException {
         start("--appendonly", "no", "--save", "3600 1");
+        // P1 cannot exclude R1
+        assertThat(p1.accepts("CONFIG", "SET", "min-replicas-to-write", "1")).isTrue();
         KeyWriters writers = new KeyWriters(cluster);
         writers.steady();
         r1.disk().syncMs(50);
         int seen = Simulation.lines().size();
         Thread shutdown = Thread.startVirtualThread(r1::terminate);
-        // P1 dies before it can exclude R1
         Simulation.awaitLogged("DB saved on disk", seen);
         p1.kill(true);
         shutdown.join();
@@ -164,6 +165,7 @@ class MissingNodesTest {
         serveFromAnOlderCopy(() -> { });
         assertKeepsItsWrites(r1);
 
+        addInSyncReplica();
         p1.kill(true);
         p1.start();
         assertKeepsItsWrites(r1);
@@ -235,6 +237,9 @@ class MissingNodesTest {
         writeAndSettle();
         assertThat(r1.accepts("CLUSTER", "FAILOVER", "TAKEOVER")).isTrue();
         awaitValue(r1, "old");
+        write(r1, "forced");
+        r1.kill(true);
+        r1.start();
         cluster.heal();
 
         cluster.awaitWhole();

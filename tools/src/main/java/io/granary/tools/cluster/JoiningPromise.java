@@ -78,6 +78,9 @@ public final class JoiningPromise {
                 && replica.info().text(ClusterPops.FIELD).equals("at-most-once")) {
             missing.add("pop-delivery at-least-once");
         }
+        if (Outage.replicasToWrite(primary) > Outage.replicasToWrite(replica)) {
+            missing.add("min-replicas-to-write " + Outage.replicasToWrite(primary));
+        }
         return String.join(" ", missing);
     }
 

@@ -190,9 +190,9 @@ final class Outage {
         return Optional.empty();
     }
 
-    /** Other servers and earlier releases only show whether there is such a limit. */
-    static long replicasToWrite(NodeReport primary) {
-        return primary.info().number("min_slaves_good_slaves") < 0 ? 0 : Math.max(1, primary.info().number("min_replicas_to_write"));
+    /** Other servers only show whether there is such a limit. */
+    static long replicasToWrite(NodeReport node) {
+        return node.info().number("min_slaves_good_slaves") < 0 ? 0 : Math.max(1, node.info().number("min_replicas_to_write"));
     }
 
     /** The cheapest step towards a further replica. A former primary that is down does not show its shard. */

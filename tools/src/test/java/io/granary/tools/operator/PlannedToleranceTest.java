@@ -84,7 +84,7 @@ class PlannedToleranceTest extends WithOperator {
     }
 
     @Simulated
-    void aSecondReplicaOnTheMachineOfAnotherCopyIsRefused() throws IOException {
+    void aSecondReplicaOnTheMachineOfAnotherCopyCostsNoTolerance() throws IOException {
         try (Site site = site(Setting.PROMISE_ON_DISK, 3, "abcabcaaa")) {
             Run created = run(0, site, "create", "--replicas 1 --promise");
             assertThat(created.out()).contains(ANY_MACHINE).doesNotContain("voters");
@@ -92,8 +92,7 @@ class PlannedToleranceTest extends WithOperator {
             for (int i = 0; i < 3; i++) {
                 site.newServer("", Site.OLD_PASSWORD);
             }
-            assertThat(run(1, site, "reshape", "--shards 3 --replicas 2").err())
-                    .contains("nothing was changed", "any one machine now", "but not of the machine a");
+            assertThat(run(0, site, "reshape", "--shards 3 --replicas 2").out()).contains(ANY_MACHINE);
         }
     }
 }

@@ -20,12 +20,13 @@ class SurvivalAdviceTest extends WithOperator {
 
     private static final String ANY_MACHINE = "Survives: the loss of any one machine";
     private static final int ROUNDS_MAX = 10;
+    private static final String[] TWO_COPIES = {"--min-replicas-to-write", "1"};
 
     /** @param machines a letter for each node, and a word for each shard with its primary first */
-    private Site site(Setting setting, String machines) throws IOException {
+    private Site site(Setting setting, String machines, String... directives) throws IOException {
         String[] shards = machines.split(" ");
         int replicas = shards[0].length() - 1;
-        Site site = new Site(folders, setting, NODE_TIMEOUT_MS, shards.length, replicas, List.of(), machines.replace(" ", ""));
+        Site site = new Site(folders, setting, NODE_TIMEOUT_MS, shards.length, replicas, List.of(directives), machines.replace(" ", ""));
         site.form();
         return site;
     }
@@ -110,24 +111,31 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    void aQuorumNeedsMostReplicasElsewhere() throws IOException {
+    void aReplicaOnThePrimarysMachineCostsNoTolerance() throws IOException {
         try (Site site = site(Setting.PROMISE, "aab bcd cde")) {
-            assertThat(follow(site)).singleElement().asString().contains("only 1 of 2 would remain");
+            assertThat(follow(site)).isEmpty();
         }
     }
 
     @Simulated
-    void aQuorumWithTwoReplicasNeedsOneOfThem() throws IOException {
+    void aPrimaryContinuesWithoutBothOfItsReplicas() throws IOException {
         try (Site site = site(Setting.PROMISE, "baa cde dec")) {
-            assertThat(follow(site)).singleElement().asString().contains("machine a", "without a second copy");
+            assertThat(follow(site)).isEmpty();
+        }
+    }
+
+    @Simulated
+    void twoCopiesNeedOneOfTwoReplicas() throws IOException {
+        try (Site site = site(Setting.PROMISE, "baa cde dec", TWO_COPIES)) {
+            assertThat(follow(site)).singleElement().asString().contains("machine a", "because of min-replicas-to-write");
         }
     }
 
     @Simulated
     void aShardOfThreeWithADeadNodeSurvivesNoFurtherLoss() throws IOException {
-        try (Site site = site(Setting.PROMISE, "abc bca cab")) {
+        try (Site site = site(Setting.PROMISE, "abc bca cab", TWO_COPIES)) {
             site.kill(site.servers().getFirst(), false);
-            assertThat(line(operator(site))).contains("not the loss", "without a second copy");
+            assertThat(line(operator(site))).contains("not the loss", "because of min-replicas-to-write");
         }
     }
 
@@ -139,7 +147,7 @@ class SurvivalAdviceTest extends WithOperator {
             site.servers().forEach(server -> site.kill(server, true));
             site.servers().stream().filter(server -> !site.on("c").contains(server)).forEach(SimulatedServer::start);
             await().pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> assertThat(operator(site).ask("status").out())
-                    .startsWith("All slots are served").contains("each shard needs two in-sync replicas"));
+                    .startsWith("All slots are served").contains("Power cut: loses no acknowledged write"));
         }
     }
 

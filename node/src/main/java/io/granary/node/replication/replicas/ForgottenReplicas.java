@@ -4,9 +4,8 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.node.network.PeerRefusal;
 import io.granary.node.replication.CommitNotice;
+import io.granary.node.replication.Dataset;
 import io.granary.node.replication.HistoryIds;
-import io.granary.node.replication.Replication;
-import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.slots.command.CommandException;
 import java.util.function.Supplier;
@@ -25,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 public final class ForgottenReplicas {
 
     private final ReplicationLog history;
-    private final Replication replication;
+    private final Dataset dataset;
     private final Supplier<@Nullable ClusterView> view;
 
     /** @param view null outside a cluster */
-    public ForgottenReplicas(Replicas replicas, Replication replication, Supplier<@Nullable ClusterView> view) {
+    public ForgottenReplicas(Replicas replicas, Dataset dataset, Supplier<@Nullable ClusterView> view) {
         this.history = replicas.history();
-        this.replication = replication;
+        this.dataset = dataset;
         this.view = view;
     }
 
@@ -49,15 +48,9 @@ public final class ForgottenReplicas {
         }
         // such a primary has waited for no replica at its start, and has no file that could name its branch
         boolean blank = !history.hasHistory() && cluster.ownedBy(cluster.myself()).isEmpty();
-        if (blank || cluster.node(replica) == null || !replication.dataset().branch().equals(HistoryIds.branchOf(historyId))
-                || (replication.inSync().protectsWritesOf(replica) && forksBefore(historyId, capabilities.committedOffset()))) {
+        if (blank || cluster.node(replica) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))
+                || history.ids().hasLost(historyId, capabilities.committedOffset() + 1)) {
             throw new CommandException(PeerRefusal.LATER_WRITES_ERROR);
         }
-    }
-
-    /** Whether this history is known to have left another one before an offset. */
-    private boolean forksBefore(String historyId, long offset) {
-        ReplicationIds ids = history.ids();
-        return ids.includes(historyId, 0) && !ids.includes(historyId, offset + 1);
     }
 }

@@ -47,6 +47,7 @@ final class ReplicaCapabilities {
     private volatile long maxMemory;
     private volatile long expansionLimit;
     private volatile long diskStallMs;
+    private volatile boolean leaving;
     private volatile int priority = ReplicaPriority.DEFAULT;
     private volatile @Nullable NodeId identity;
 
@@ -198,6 +199,15 @@ final class ReplicaCapabilities {
 
     void diskStallMs(long ms) {
         diskStallMs = ms;
+    }
+
+    /** Whether the replica has begun its final save, and confirms no further write. */
+    boolean leaving() {
+        return leaving;
+    }
+
+    void leaving(boolean on) {
+        leaving = on;
     }
 
     /** Whether the replica understands CLUSTER SETSLOT in the stream: {@code capa setslot}, or Valkey 8. */

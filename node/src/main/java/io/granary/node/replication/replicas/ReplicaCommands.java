@@ -292,6 +292,7 @@ public final class ReplicaCommands {
     /** Handles REPLCONF ACK, which never gets a reply, not even an error. */
     private static void acknowledge(NodeCall call, int argument) {
         if (call.session().follower() instanceof ReplicaLink link) {
+            link.terms().leaving(call.is(argument, "LEAVING"));
             boolean fsynced = call.argc() > argument + 2 && call.is(argument + 1, "FACK");
             boolean always = fsynced && call.argc() > argument + 4 && call.is(argument + 3, "FSYNC") && call.is(argument + 4, "ALWAYS");
             try {

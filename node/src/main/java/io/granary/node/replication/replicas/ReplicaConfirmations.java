@@ -1,7 +1,6 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.NodeId;
-import io.granary.gossip.Unreachable;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.LongSetting;
 import io.granary.node.system.Clock;
@@ -13,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how promptly the replicas of this primary acknowledge its log. The in-sync policy admits a replica that has caught up, and
@@ -22,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A replica has <em>caught up</em> if it has acknowledged the log as it was a second ago. It is <em>unresponsive</em> from one of these
  * moments until it acknowledges something new:
  * <ul>
- * <li>It is not connected, and its host refuses connections.
+ * <li>It is not connected, and its host refuses connections. Or it has announced its shutdown.
  * <li>With {@code cluster-replica-exclusion}: an acknowledgement is outstanding, and the replica is silent on the bus.
  * <li>With {@code cluster-replica-exclusion}: an acknowledgement has been outstanding for a second, for example because the replica
  *     runs a long script or its disk hangs. Only the time counts in which this primary holds its lease. An outage of its own extends the
@@ -96,8 +94,10 @@ final class ReplicaConfirmations {
      *
      * @param offset the offset that the replica has acknowledged; 0 if it is not connected
      * @param outstanding false if the replica has recently acknowledged the whole log
+     * @param gone whether its process has ended, or is about to
+     * @param silent whether it is unreachable on the bus
      */
-    void update(NodeId replica, boolean connected, long offset, boolean outstanding, @Nullable Unreachable bus) {
+    void update(NodeId replica, long offset, boolean outstanding, boolean gone, boolean silent) {
         Progress progress = replicas.computeIfAbsent(replica, _ -> new Progress(updatedNanos));
         if (!outstanding || offset > progress.offset) {
             progress.offset = offset;
@@ -112,9 +112,8 @@ final class ReplicaConfirmations {
                 countWait(progress);
             }
             progress.outstanding = true;
-            boolean unreachable = bus != null && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
-            progress.unresponsive = (bus == Unreachable.REFUSES && !connected) || unreachable
-                    || progress.outstandingNanos >= lagNanosMax;
+            boolean unreachable = silent && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
+            progress.unresponsive = gone || unreachable || progress.outstandingNanos >= lagNanosMax;
         }
     }
 

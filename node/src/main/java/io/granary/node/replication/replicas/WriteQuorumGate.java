@@ -7,6 +7,7 @@ import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.Unreachable;
 import io.granary.gossip.insync.QuorumContext;
 import io.granary.gossip.insync.StoredQuorum;
 import io.granary.node.client.ReplyGate;
@@ -284,7 +285,9 @@ public final class WriteQuorumGate implements QuorumContext {
             ReplicaLink link = link(replica);
             long offset = link == null ? 0 : link.safeOffset();
             boolean outstanding = serves && (link == null || offset < end || link.lagSeconds() >= SILENT_SECONDS);
-            confirmations.update(replica, link != null, offset, outstanding, state.unreachable().get(replica));
+            Unreachable bus = state.unreachable().get(replica);
+            boolean gone = link == null ? bus == Unreachable.REFUSES : link.terms().leaving();
+            confirmations.update(replica, offset, outstanding, gone, bus != null);
         }
     }
 
