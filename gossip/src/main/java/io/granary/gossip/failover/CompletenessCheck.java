@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If too few nodes are intact, the replies of the whole set suffice. No other node has confirmed a write after the floor.
  *
- * <p>FALLBACK. The node may also lead if all members have replied, and none is ahead. This is the only proof for a node below the floor, and
- * for a shard without slots, whose primary needs no lease. Without a record, each node of the shard counts as a member.
+ * <p>FALLBACK. The node may also lead if all members have replied, and none is ahead. This is the only proof for a node below the floor,
+ * and for a shard without slots, whose primary needs no lease. Without a record, each node of the shard counts as a member.
  *
  * <p>REDIS AND VALKEY store config epochs, but no records. In a mixed cluster, each record therefore has its own config epoch
  * ({@code Leadership}), and a candidate uses its record only if the primary itself has sent it in its current config epoch.

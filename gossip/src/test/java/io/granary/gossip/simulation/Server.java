@@ -15,9 +15,10 @@ enum Server {
 
     private static BusMessage asRedis(BusMessage message) {
         BusHeader own = message.header();
+        int flags = own.messageFlags() & (BusHeader.PAUSED | BusHeader.FORCE_ACK);
         BusHeader header = new BusHeader(
                 own.sender(), own.currentEpoch(), own.configEpoch(), own.offset(), own.slots(), own.primary(), own.ip(), own.port(),
-                own.secondPort(), own.busPort(), own.flags(), own.ok(), own.messageFlags() & (BusHeader.PAUSED | BusHeader.FORCE_ACK), null);
+                own.secondPort(), own.busPort(), own.flags(), own.ok(), flags, null);
         return switch (message) {
             case BusMessage.Heartbeat each -> new BusMessage.Heartbeat(each.type(), header, each.gossip(), List.of());
             case BusMessage.Fail each -> new BusMessage.Fail(header, each.node());

@@ -281,7 +281,7 @@ final class Admission {
 
     /** Without a majority, no replica can be excluded. Such a flush waits for the lease instead, and is admitted again. */
     private boolean isFlushWithoutLease(ClientSession session, Unit unit) {
-        return !session.standalone() && needsNoLease(unit.command().flagBits()) && !services.lease().holds(services.clock().nanos());
+        return !session.standalone() && isFlush(unit.command()) && !services.lease().holds(services.clock().nanos());
     }
 
     private @Nullable Verdict checkLease(ClientSession session, Unit unit) {
@@ -315,6 +315,11 @@ final class Admission {
      */
     static boolean needsNoLease(long flagBits) {
         return (flagBits & WHOLE_WRITE) == WHOLE_WRITE;
+    }
+
+    /** Whether a command is FLUSHALL or FLUSHDB. Without the lease, only these two need no write quorum either. */
+    static boolean isFlush(Command<?> command) {
+        return needsNoLease(command.flagBits()) && (command.name().equals("FLUSHALL") || command.name().equals("FLUSHDB"));
     }
 
     /**

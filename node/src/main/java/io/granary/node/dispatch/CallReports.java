@@ -34,7 +34,7 @@ final class CallReports {
     void ended(Caller caller, Command<NodeCall> command, Request request, long errors, long elapsedNanos, long nowMs) {
         if (Admission.needsLease(command.flagBits(), services.condition().replica()) && !caller.trusted()
                 && (!Admission.needsNoLease(command.flagBits()) || !services.lease().abandoned())) {
-            answers.acknowledgeWrite(Admission.needsNoLease(command.flagBits()));
+            answers.acknowledgeWrite(Admission.isFlush(command));
         }
         int index = command.index();
         LongConsumer waiting = call.takeWaiting();

@@ -280,7 +280,7 @@ public final class DispatchServices {
     }
 
     private boolean allowsStaleReads() {
-        return readsWhenDown() && keyspace.clustered() && (lease.abandoned() || !view().ok());
+        return readsWhenDown() && keyspace.clustered() && (lease.abandoned() || (!view().ok() && !lease.request()));
     }
 
     /** Whether a client may use DEBUG. {@code local} tells whether the client runs on this machine. */

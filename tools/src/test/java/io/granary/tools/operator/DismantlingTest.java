@@ -52,6 +52,19 @@ class DismantlingTest extends WithOperator {
     }
 
     @Simulated
+    void anIsolatedPrimaryAcknowledgesNoOtherWriteWithoutKeys() throws IOException {
+        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+            SimulatedServer primary = site.shards().getFirst().getFirst();
+            awaitQuorum(primary);
+            site.servers().stream().filter(other -> other != primary).forEach(site::pause);
+
+            for (int attempt = 0; attempt < 3; attempt++) {
+                assertThatThrownBy(() -> ask(primary, "FUNCTION", "FLUSH")).hasMessageMatching("(UNCONFIRMED|NOREPLICAS) .*");
+            }
+        }
+    }
+
+    @Simulated
     void aPrimaryWithItsLeaseAcknowledgesNoFlushThatItsReplicaLacks() throws IOException {
         try (Site site = formed(Setting.MAJORITY, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
