@@ -121,6 +121,13 @@ class RedisOperatorTest {
                 new SwitchOff(primary(0), Ending.KILL))).singleElement().asString().contains("INCR", "alone");
     }
 
+    @Simulated
+    void twoWaitingPrimariesDoNotStopTheThirdShard() throws IOException {
+        assertThat(play(new Plan(SIX_MACHINES, Persistence.SNAPSHOTS, NODE_TIMEOUT_MS, false), new SwitchOff(oldestReplica(0), Ending.KILL),
+                new SwitchOff(oldestReplica(2), Ending.KILL), LONG_REST, new RestartAll(Ending.KILL, List.of(), true)))
+                .hasSize(2).allMatch(wait -> wait.contains("may have it"));
+    }
+
     private Plan anyPlan() {
         return new Plan(any(random, SIX_MACHINES, SIX_MACHINES, SIX_MACHINES, "ab bc ca", "ab bc ca", "abc bca cab", "a b c"),
                 any(random, Persistence.values()), any(random, 1000, 1000, 2000, 2000, 2000, 5000, 15_000), random.nextBoolean());
