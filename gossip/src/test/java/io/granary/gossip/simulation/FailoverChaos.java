@@ -118,7 +118,8 @@ final class FailoverChaos implements Invariant {
             if (node == first || random.nextInt(3) > 0) {
                 long offMs = random.nextLong(node == first ? 3 : spreadMs);
                 unlessMended(offMs, node::isAlive, () -> losePower(node));
-                unlessMended(offMs + 1 + random.nextLong(random.nextBoolean() ? 500 : 5 * nodeTimeoutMs), () -> !node.isAlive(), node::start);
+                unlessMended(offMs + 1 + random.nextLong(random.nextBoolean() ? 500 : 5 * nodeTimeoutMs),
+                        () -> !node.isAlive(), node::start);
             }
         }
     }
