@@ -17,6 +17,7 @@ import io.granary.tools.operator.Action.InterruptedReshard;
 import io.granary.tools.operator.Action.LoseDirectory;
 import io.granary.tools.operator.Action.LoseMachine;
 import io.granary.tools.operator.Action.RestartAll;
+import io.granary.tools.operator.Action.Role;
 import io.granary.tools.operator.Action.SwitchOff;
 import io.granary.tools.operator.CountingCluster.Plan;
 import io.granary.tools.operator.DifferentialOracle.Step;
@@ -86,6 +87,12 @@ class RedisOperatorTest {
     @Simulated
     void aRestartedClusterServesWithoutOnePrimary() throws IOException {
         requireNoWait(Persistence.SNAPSHOTS, new RestartAll(Ending.SHUTDOWN, List.of(primary(0)), false));
+    }
+
+    @Simulated
+    void aRestartedPrimaryServesWithoutItsTwoReplicas() throws IOException {
+        requireNoWait(Persistence.SNAPSHOTS, new AddReplica(0, false), LONG_REST,
+                new RestartAll(Ending.SHUTDOWN, List.of(oldestReplica(0), new Role(0, 2)), false));
     }
 
     @Simulated
