@@ -78,6 +78,7 @@ public final class FailoverCommands {
                 warnOfLoss(kind, primary);
                 epochs.bump();
                 state.failover.forced = true;
+                state.failover.tookOver = true;
                 role.replace(primary, primary.slots());
             }
         }

@@ -77,11 +77,12 @@ public final class Pledges {
             voterSinceMs = state.nowMs;
             inherit();
         }
+        state.failover.tookOver = false;
     }
 
-    /** Honors the extended pledges that other voters have given so far. A forced change of the voters gives up those of the lost ones. */
+    /** Honors the extended pledges that other voters have given so far, unless an operator has replaced these voters by force. */
     void inherit() {
-        if (!state.voters.list().forced()) {
+        if (!state.voters.list().forced() && !state.failover.tookOver) {
             inherited.begin();
         }
     }

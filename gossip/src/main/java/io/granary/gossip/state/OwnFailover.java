@@ -12,6 +12,9 @@ public final class OwnFailover {
     /** Whether this node was elected during the current input. */
     public boolean elected;
 
+    /** Whether CLUSTER FAILOVER TAKEOVER has promoted this node during the current input. */
+    public boolean tookOver;
+
     /** The term that this node has won during the current input, even as a primary; otherwise {@link ReplicationStatus#NO_EPOCH}. */
     public long wonTerm = ReplicationStatus.NO_EPOCH;
 

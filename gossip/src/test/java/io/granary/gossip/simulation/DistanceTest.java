@@ -234,4 +234,20 @@ final class DistanceTest {
         primary.kill(false);
         await(() -> serves(replica), 500);
     }
+
+    /** The second primary never tells the new voter when its pledges expire. */
+    @Test
+    void aNodeThatHasTakenOverVotesAgainstASilentPrimaryAtOnce() {
+        start(2 * SHARDS);
+        simulation.remove(NoAcknowledgedWriteLost.class);
+        primary.kill(true);
+        simulation.node(2).kill(true);
+        simulation.run(2 * NODE_TIMEOUT_MS);
+
+        simulation.ask(replica, new OperatorRequest.Failover(FailoverKind.TAKEOVER));
+        simulation.run(1000);
+        simulation.ask(simulation.node(2 + SHARDS), new OperatorRequest.Failover(FailoverKind.FORCE));
+
+        await(() -> simulation.node(2 + SHARDS).view().myself().isPrimary(), 2000);
+    }
 }

@@ -44,7 +44,7 @@ final class ExclusionSimulationTest {
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         boolean large = simulation.random().nextInt(3) == 0;
         int shards = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : Voting.shards(simulation, large ? 5 : 3);
-        start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
+        start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, exclusionMs(nodeTimeoutMs));
         Voting.begin(simulation);
         survivesChaos(nodeTimeoutMs);
     }
@@ -56,13 +56,18 @@ final class ExclusionSimulationTest {
     void noElectedReplicaLacksAnAcknowledgedWriteBesideRedis(long seed) {
         simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
-        start(3, 1 + simulation.random().nextInt(2), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
+        start(3, 1 + simulation.random().nextInt(2), nodeTimeoutMs, exclusionMs(nodeTimeoutMs));
         simulation.start(1, nodeTimeoutMs);
         SimulatedNode redis = simulation.nodes().getLast();
         redis.appearAs(Server.REDIS);
         simulation.meet(member(0, 0), redis);
         simulation.awaitAgreement(20_000);
         survivesChaos(nodeTimeoutMs);
+    }
+
+    /** A limit below the simulated replication lag would exclude each replica as soon as it has joined. */
+    private long exclusionMs(long nodeTimeoutMs) {
+        return simulation.random().nextLong(100, nodeTimeoutMs + 1);
     }
 
     private void survivesChaos(long nodeTimeoutMs) {
