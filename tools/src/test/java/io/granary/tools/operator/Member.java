@@ -13,6 +13,8 @@ final class Member {
     private final NodeId id;
     private int port;
     private boolean erased;
+    /** A node has no view at the beginning of its start. */
+    private boolean starting;
 
     /** @param server runs */
     Member(SimulatedServer server, String machine) {
@@ -44,7 +46,7 @@ final class Member {
     }
 
     boolean isRunning() {
-        return !erased && server.isRunning();
+        return !erased && !starting && server.isRunning();
     }
 
     boolean canStart() {
@@ -52,7 +54,9 @@ final class Member {
     }
 
     void start() {
+        starting = true;
         server.startWith("--port", Integer.toString(port));
+        starting = false;
     }
 
     /** The next process has another address. The simulator routes by port, so a new port stands for a new IP address. */
