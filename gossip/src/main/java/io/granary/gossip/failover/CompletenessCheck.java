@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * majority contains an intact node that is not ahead of it. A reply counts only if its request was sent after the old primary had lost its
  * lease.
  *
+ * <p>Each such majority includes the primary that has proposed the record, so that primary needs no other node while it is intact.
+ *
  * <p>If too few nodes are intact, the replies of the whole set suffice. No other node has confirmed a write after the floor.
  *
  * <p>FALLBACK. The node may also lead if all members have replied, and none is ahead. This is the only proof for a node below the floor,
@@ -171,9 +173,22 @@ final class CompletenessCheck {
         if (!primary.ownsSlots() || !state.data.position().reaches(record.floor()) || (primary == state.myself && !noneAhead)) {
             return false;
         }
-        Predicate<NodeId> isNotAhead = id -> state.node(id) instanceof Node node && isNotAhead(node, hasReplied);
-        return (noneAhead && record.set().stream().allMatch(isNotAhead))
-                || !record.isMajority(id -> !(isNotAhead.test(id) && state.node(id) instanceof Node node && isIntact(node, noneAhead)));
+        // the winner of an election may not have synced the writes of its predecessor, so only the author counts alone
+        if (primary == state.myself && state.records.isAuthor() && isIntact(primary, noneAhead)) {
+            return true;
+        }
+        Set<NodeId> notAhead = new HashSet<>();
+        Set<NodeId> intact = new HashSet<>();
+        for (NodeId id : record.set()) {
+            Node node = state.node(id);
+            if (node != null && isNotAhead(node, hasReplied)) {
+                notAhead.add(id);
+                if (isIntact(node, noneAhead)) {
+                    intact.add(id);
+                }
+            }
+        }
+        return (noneAhead && notAhead.equals(record.set())) || !record.isMajority(id -> !intact.contains(id));
     }
 
     private boolean isIntact(Node node, boolean noneAhead) {

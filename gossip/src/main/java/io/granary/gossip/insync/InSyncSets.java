@@ -54,6 +54,7 @@ public final class InSyncSets {
         if (stored != null) {
             state.records.learn(new PingExtension.Fence(stored.fence()));
             stored.records().forEach(state.records::learn);
+            state.records.authored(stored.author() ? state.records.own() : null);
             integrity.restore(latest && isMarkValid(stored) ? stored.mark() : Intact.Mark.NONE);
         } else if (state.nodes().size() > 1) {
             state.records.voidAll();
@@ -69,7 +70,7 @@ public final class InSyncSets {
 
     public @Nullable StoredRecords stored() {
         return !state.records.areUsed() ? null
-                : new StoredRecords(state.records.fence(), integrity.mark(), true, state.records.all());
+                : new StoredRecords(state.records.fence(), integrity.mark(), true, state.records.isAuthor(), state.records.all());
     }
 
     /** Called when this node has loaded its data files. {@code cleanShutdown} says whether they are those of a clean shutdown. */

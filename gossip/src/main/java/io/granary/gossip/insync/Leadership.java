@@ -163,6 +163,9 @@ final class Leadership {
     private void followRole() {
         Node me = state.myself;
         state.failover.forced |= state.voters.list().forced();
+        if (me.isReplica()) {
+            state.records.authored(null);
+        }
         if (me.isReplica() || !shard.equals(me.shard())) {
             founder &= me.isPrimary();
             shard = me.shard();
@@ -263,6 +266,7 @@ final class Leadership {
 
     private void store(InSyncRecord record) {
         state.records.learn(record);
+        state.records.authored(record);
         proposedInEpoch = proposedInEpoch == NO_EPOCH ? state.myself.configEpoch() : proposedInEpoch;
         if (state.hasForeignMember() && state.storedConfigEpoch <= proposedInEpoch) {
             round = null;

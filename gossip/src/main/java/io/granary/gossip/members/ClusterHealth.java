@@ -66,10 +66,15 @@ public final class ClusterHealth {
         }
     }
 
+    /** A primary that waits for its replicas is marked as failed, but it still votes. */
+    private boolean isReachable(Node node) {
+        return !node.isFailing() || (node.behind && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs());
+    }
+
     /** Describes how few voters are reachable; empty if they are a majority. */
     private String minority() {
         for (Electorate<Node> each : state.voters.electorates()) {
-            int reachable = each.count(node -> !node.isFailing());
+            int reachable = each.count(this::isReachable);
             if (reachable < each.quorum()) {
                 return "only " + reachable + " of " + each.seats() + (each.owners() ? " masters" : " voters") + " can be reached";
             }

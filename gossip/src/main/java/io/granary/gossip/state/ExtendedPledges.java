@@ -14,7 +14,7 @@ public final class ExtendedPledges {
     /** A pledge lasts at least this long without a request. */
     public static final long MIN_DURATION_MS = 250;
 
-    /** A request is for this many round trips, which leaves room for jitter, plus the tick with which the next ping is sent. */
+    /** A request is for this many round trips, which allows for jitter, plus the tick with which the next ping is sent. */
     private static final int ROUND_TRIPS = 3;
     private static final long RENEWAL_MS = 100;
 

@@ -38,6 +38,9 @@ public final class KnownRecords {
     private long voidedFrom;
     private boolean used;
 
+    /** The last record that this node has proposed; null if there is none since it became a primary. */
+    private @Nullable InSyncRecord authored;
+
     KnownRecords(ClusterState state) {
         this.state = state;
     }
@@ -74,6 +77,16 @@ public final class KnownRecords {
             records.put(record.shard(), record);
             state.learned(false);
         }
+    }
+
+    /** Notes which record this primary has proposed; null when it becomes a replica. */
+    public void authored(@Nullable InSyncRecord record) {
+        authored = record;
+    }
+
+    /** Whether this primary has proposed the record of its shard. Each write under that record has then needed this node. */
+    public boolean isAuthor() {
+        return authored != null && authored.equals(own());
     }
 
     /** The first term whose records are valid. */

@@ -20,13 +20,14 @@ import java.util.stream.Stream;
  *
  * <pre>
  * record   shard/term/version/members/set/term of the floor/offset of the floor     members and set are id+id+...
- * stored   fence,MARK,format,record,record,...                                      the format is 2, or in older files 0 or 1
+ * stored   fence,MARK,flags,record,record,...                                       flags is a number
  * </pre>
  */
 public final class RecordsText {
 
-    /** Release 0.7 accepts any number here, and takes a new config epoch unless it is 0. */
+    // Earlier releases wrote the flags 0 and 1. Release 0.7 accepts any number, and takes a new config epoch unless it is 0.
     private static final int STRICT_MARK = 2;
+    private static final int AUTHOR = 4;
 
     private RecordsText() {}
 
@@ -36,7 +37,8 @@ public final class RecordsText {
     }
 
     public static String of(StoredRecords stored) {
-        return stored.fence() + "," + stored.mark() + "," + (stored.strictMark() ? STRICT_MARK : 0) + ","
+        int flags = (stored.strictMark() ? STRICT_MARK : 0) | (stored.author() ? AUTHOR : 0);
+        return stored.fence() + "," + stored.mark() + "," + flags + ","
                 + stored.records().stream().map(RecordsText::of).collect(Collectors.joining(","));
     }
 
@@ -52,7 +54,8 @@ public final class RecordsText {
 
     public static StoredRecords stored(String text) {
         String[] parts = parts(text, ",", 4);
-        return new StoredRecords(number(parts[0]), Intact.Mark.valueOf(parts[1]), number(parts[2]) >= STRICT_MARK,
+        long flags = number(parts[2]);
+        return new StoredRecords(number(parts[0]), Intact.Mark.valueOf(parts[1]), (flags & STRICT_MARK) != 0, (flags & AUTHOR) != 0,
                 parts[3].isEmpty() ? List.of() : Stream.of(parts[3].split(",", -1)).map(RecordsText::record).toList());
     }
 

@@ -247,7 +247,7 @@ final class NodesFileTest {
         InSyncRecord record = new InSyncRecord(TWO.hex(), 3, 2, Set.of(ONE, TWO), Set.of(ONE), new LogPosition(4, 300));
         for (List<InSyncRecord> records : List.of(List.<InSyncRecord>of(), List.of(record, record.closed()))) {
             NodesFile file = new NodesFile(FILE.nodes(), Map.of(), Map.of(), 12, 12, Map.of(), List.of(), SlotSet.EMPTY, List.of(),
-                    Map.of(), true, StoredVoters.NONE, new StoredRecords(2, Intact.Mark.SYNCED, true, records));
+                    Map.of(), true, StoredVoters.NONE, new StoredRecords(2, Intact.Mark.SYNCED, true, true, records));
             assertEquals(new NodesFile.Loaded(file, null, Set.of()), NodesFile.load(bytes(file.text()), null));
             assertThat(file.text()).containsPattern("lastVoteEpoch 12 newcomer \\S+ newcomer yes ");
         }

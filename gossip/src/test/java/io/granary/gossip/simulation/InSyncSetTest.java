@@ -134,6 +134,25 @@ final class InSyncSetTest extends OnQuorumCluster {
     }
 
     @Test
+    void aRestartedPrimaryCountsAloneOnlyUnderItsOwnRecord() {
+        start(1, 2);
+        awaitStored(3);
+        simulation.remove(NoAcknowledgedWriteLost.class);
+        nodes(1, 3).forEach(node -> node.kill(true));
+        String file = primary.disk().file().text();
+        assertThat(onDisk(primary).author()).isTrue();
+
+        primary.disk().content(file.replaceAll("(insync=\\d+,\\w+),6,", "$1,2,").replaceAll(" crc32c \\S+", ""));
+        primary.start();
+        assertThat(simulation.runUntil(() -> primary.inSync().mandate().leads(), 8 * NODE_TIMEOUT_MS)).as("leads").isFalse();
+
+        primary.kill(true);
+        primary.disk().content(file);
+        primary.start();
+        await(() -> primary.inSync().mandate().leads());
+    }
+
+    @Test
     void theOnlyNodeOfASetServesAfterARestart() {
         start(3);
         excludeTheReplica();
