@@ -186,8 +186,11 @@ public final class Node implements Server {
         };
         cluster.onOwnersChange(slots -> {
             for (int slot : cluster.view().importing().keySet()) {
-                if (slots.contains(slot) && condition.writeQuorum()) {
-                    condition.keyMoves().sourceReplaced(slot, clients.registry().nextId());
+                if (slots.contains(slot)) {
+                    condition.keyMoves().forward(slot);
+                    if (condition.writeQuorum()) {
+                        condition.keyMoves().sourceReplaced(slot, clients.registry().nextId());
+                    }
                 }
             }
             loops.each(() -> clients.channels().own().endShardChannels(slots));
@@ -206,6 +209,11 @@ public final class Node implements Server {
             lookForStandaloneOwners.run();
         });
         cluster.onRestart(node -> {
+            cluster.view().importing().forEach((slot, source) -> {
+                if (source.id().equals(node)) {
+                    condition.keyMoves().forward(slot);
+                }
+            });
             entrances.forEach(entrance -> entrance.restarted(node));
             passed.restarted(node);
         });

@@ -37,7 +37,7 @@ public final class KeyMoves {
         reversed.add(slot);
     }
 
-    /** The keys of a slot are about to move away from its owner. */
+    /** The keys of a slot are about to move away from its owner, or the process that awaited them is gone. */
     public void forward(int slot) {
         reversed.remove(slot);
     }

@@ -66,6 +66,7 @@ final class KeyMigration {
     private final Keyspace keyspace;
     private TargetConnection target;
     private int targetReplicas;
+    private boolean returnsKeys;
     private boolean mayReconnect = true;
     private boolean removedSome;
     /** Few values depend on it, so the target is asked only for the first of them. */
@@ -195,9 +196,7 @@ final class KeyMigration {
         greet();
         NodeView member = transfer.copy() ? null : TargetFacts.member(services, transfer, target);
         targetReplicas = member == null ? 0 : replicasOf(member);
-        if (member != null && returnsKeysTo(member)) {
-            services.condition().keyMoves().reverse(transfer.slot());
-        }
+        returnsKeys = member != null && returnsKeysTo(member);
         preventOldValues();
         doubled = true;
         long bytes = 0;
@@ -359,6 +358,10 @@ final class KeyMigration {
                 if (line == null) {
                     arrived.add(key);
                     mayReconnect = false;
+                    if (returnsKeys) {
+                        // an owner accepts a key that it lacks only if it has reversed the migration
+                        services.condition().keyMoves().reverse(transfer.slot());
+                    }
                 }
             }
             if (targetReplicas > 0 && !sent.isEmpty()) {

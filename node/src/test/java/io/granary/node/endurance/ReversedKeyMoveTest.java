@@ -9,6 +9,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -30,10 +31,19 @@ class ReversedKeyMoveTest {
     private JvmNode p2;
 
     private void start(String quorum) {
-        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, "--cluster-write-quorum", quorum, "--cluster-linearizable-reads", "no");
+        form(quorum);
+        cluster.newReplica("R1", p1);
+        moveHalf();
+    }
+
+    private void form(String quorum) {
+        cluster = new DurableCluster(
+                Sweep.NODE_TIMEOUT_MS, "--cluster-write-quorum", quorum, "--cluster-linearizable-reads", "no", "--cluster-databases", "2");
         p1 = cluster.p1;
         p2 = cluster.p2;
-        cluster.newReplica("R1", p1);
+    }
+
+    private void moveHalf() {
         cluster.newReplica("R2", p2);
         cluster.awaitCountedReplicas();
         KeyByKeyMove move = new KeyByKeyMove(cluster, p1, p2);
@@ -90,9 +100,52 @@ class ReversedKeyMoveTest {
         start("no");
         assign(p1, p2, MOVED);
         send(p2, p1, MOVED);
-        try (Connection late = Connection.to(p2.port())) {
-            late.ask("ASKING");
-            assertThat(late.ask("INCR", MOVED).text()).startsWith("MOVED ");
+        assertThat(asking(p2, "INCR", MOVED)).startsWith("MOVED ");
+    }
+
+    @Simulated
+    void theHolderAcceptsNewKeysAgainAfterARestartOfTheOwner() throws IOException {
+        form("no");
+        moveHalf();
+        returnOneOfTwoKeys();
+        p1.kill(false);
+        p1.start();
+        awaitNewKeyAtTarget();
+    }
+
+    @Simulated
+    void theHolderAcceptsNewKeysAgainAfterAFailoverOfTheOwner() throws IOException {
+        start("no");
+        returnOneOfTwoKeys();
+        p1.kill(false);
+        awaitNewKeyAtTarget();
+    }
+
+    @Simulated
+    void aRefusedKeyDoesNotReverseAMigration() {
+        start("no");
+        assertThat(p2.ask("MIGRATE", "127.0.0.1", Integer.toString(p1.port()), MOVED, "0", "60000")).contains("ASK ");
+        awaitNewKeyAtTarget();
+    }
+
+    private void returnOneOfTwoKeys() throws IOException {
+        assertThat(asking(p2, "SET", "{b}other", "1")).isEqualTo("OK");
+        assign(p1, p2, MOVED);
+        send(p2, p1, MOVED);
+    }
+
+    private void awaitNewKeyAtTarget() {
+        cluster.await("the owner redirects", () -> cluster.running().stream()
+                .anyMatch(node -> node.ask("GET", "{b}new").startsWith("ASK ")));
+        cluster.await("P2 accepts a new key", () -> asking(p2, "SET", "{b}new", "1").equals("OK"));
+    }
+
+    private static String asking(JvmNode node, String... words) {
+        try (Connection client = Connection.to(node.port())) {
+            client.ask("ASKING");
+            return client.ask(words).text();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 
@@ -126,6 +179,10 @@ class ReversedKeyMoveTest {
 
     private void fix(JvmNode owner, JvmNode holder, String key) throws IOException {
         assign(owner, holder, key);
+        finish(owner, holder, key);
+    }
+
+    private void finish(JvmNode owner, JvmNode holder, String key) {
         send(holder, owner, key);
         tell(holder, key, "SETSLOT", NUMBER, "STABLE");
         tell(holder, key, "SETSLOT", NUMBER, "NODE", owner.id().hex());
@@ -138,7 +195,17 @@ class ReversedKeyMoveTest {
     }
 
     private void assign(JvmNode owner, JvmNode holder, String key) throws IOException {
+        claim(owner, key);
+        release(holder, owner, key);
+    }
+
+    private void claim(JvmNode owner, String key) throws IOException {
         tell(owner, key, "SETSLOT", NUMBER, "STABLE");
+        addSlot(owner);
+        assertNotHidden(key);
+    }
+
+    private static void addSlot(JvmNode owner) throws IOException {
         try (Connection tool = Connection.to(owner.port())) {
             tool.ask("MULTI");
             tool.ask("CLUSTER", "DELSLOTS", NUMBER);
@@ -146,7 +213,9 @@ class ReversedKeyMoveTest {
             tool.ask("CLUSTER", "BUMPEPOCH");
             assertThat(tool.ask("EXEC").items().get(1).text()).isEqualTo("OK");
         }
-        assertNotHidden(key);
+    }
+
+    private void release(JvmNode holder, JvmNode owner, String key) {
         tell(holder, key, "DELSLOTS", NUMBER);
         tell(holder, key, "SETSLOT", NUMBER, "NODE", owner.id().hex());
         tell(holder, key, "SETSLOT", NUMBER, "IMPORTING", owner.id().hex());
