@@ -97,8 +97,14 @@ public sealed interface OperatorRequest {
      */
     record Reclaim(int slot, String holder) implements SetSlot {}
 
-    /** From the node itself: it is about to add a slot of which {@code holder} may have keys, so the slot must be migrating there. */
+    /**
+     * From the node itself: it is about to add a slot of which {@code holder} may have keys, so the slot must be migrating there. Its claim
+     * is withheld until {@link AnnounceClaim}.
+     */
     record Reopen(int slot, String holder) implements SetSlot {}
+
+    /** From the node itself: its claim of a slot that it has {@linkplain Reopen reopened} can no longer delete or hide keys. */
+    record AnnounceClaim(int slot) implements OperatorRequest {}
 
     /** From the node itself: a move key by key has left keys of these slots here, although they are closed and belong to other shards. */
     record StrayKeys(SlotSet slots) implements OperatorRequest {}

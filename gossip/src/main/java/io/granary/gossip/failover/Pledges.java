@@ -146,8 +146,8 @@ public final class Pledges {
                 && unresolved.mayVoteOrPledge()
                 && !state.handOver.abstains
                 && state.data.mayVote()
-                // the source cannot know of a claim that is not stored yet
-                && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unstored)));
+                // the source cannot know of a claim that is not announced yet
+                && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unannounced())));
     }
 
     /** From now on, refuses pledges to exactly these nodes. */

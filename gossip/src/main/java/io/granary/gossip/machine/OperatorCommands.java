@@ -169,6 +169,10 @@ final class OperatorCommands {
             case OperatorRequest.SetSlot set -> setSlot(set);
             case OperatorRequest.Rehearse(OperatorRequest.SetSlot checked) -> done(moves.refusal(checked));
             case OperatorRequest.FromPrimary(OperatorRequest.SetSlot replicated) -> fromPrimary(replicated);
+            case OperatorRequest.AnnounceClaim(int slot) -> {
+                moves.announceClaim(slot);
+                yield saved();
+            }
             case OperatorRequest.StrayKeys(SlotSet slots) -> {
                 state.open.stray = slots;
                 yield OK;

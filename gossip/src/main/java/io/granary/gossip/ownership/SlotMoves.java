@@ -81,6 +81,12 @@ public final class SlotMoves {
         departures.forget(slots);
     }
 
+    /** See {@link OperatorRequest.AnnounceClaim}. */
+    public void announceClaim(int slot) {
+        state.open.withheld = state.open.withheld.minus(SlotSet.of(slot));
+        unconfirmed.announceWhenStored(slot);
+    }
+
     /** Whether the request gives a slot to this primary, and needs a majority for that. */
     public boolean needsMajority(OperatorRequest.SetSlot request) {
         return state.settings.replicas().writeQuorum() && state.myself.isPrimary()
@@ -179,7 +185,10 @@ public final class SlotMoves {
             case OperatorRequest.SetSlotStable(int slot) -> state.open.close(slot);
             case OperatorRequest.SetSlotNode set -> setOwner(set);
             case OperatorRequest.Reclaim reclaim -> reclaims.reclaim(reclaim);
-            case OperatorRequest.Reopen(int slot, String holder) -> state.open.migrating.put(slot, named(holder));
+            case OperatorRequest.Reopen(int slot, String holder) -> {
+                state.open.migrating.put(slot, named(holder));
+                state.open.withheld = state.open.withheld.plus(SlotSet.of(slot));
+            }
         }
         boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
         if ((state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting))

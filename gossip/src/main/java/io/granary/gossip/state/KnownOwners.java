@@ -124,7 +124,7 @@ public final class KnownOwners {
 
     private long fingerprint(Node owner, SlotSet abandoned) {
         long[] hash = {mix(mix(0, owner.id.hex().hashCode()), owner.configEpoch())};
-        SlotSet unclaimed = owner == state.myself ? state.handOver.unannounced.plus(state.open.unstored) : abandoned;
+        SlotSet unclaimed = owner == state.myself ? state.handOver.unannounced.plus(state.open.unannounced()) : abandoned;
         owner.slots().minus(unclaimed).forEachRange((first, end) -> hash[0] = mix(mix(hash[0], first), end));
         return hash[0];
     }

@@ -28,7 +28,7 @@ final class MessageHeaders {
     /** The slots that this node may advertise for an owner, which excludes those that the owner has stopped claiming. */
     SlotSet claimsOf(Node owner) {
         SlotSet claimed = owner.slots().minus(state.abandoned());
-        return owner == state.myself ? claimed.minus(state.handOver.unannounced).minus(state.open.unstored) : claimed;
+        return owner == state.myself ? claimed.minus(state.handOver.unannounced).minus(state.open.unannounced()) : claimed;
     }
 
     BusHeader next() {

@@ -21,6 +21,14 @@ public final class OpenSlots {
     /** Slots that have arrived key by key, or were reclaimed. This primary claims them only when its nodes file has them. */
     public SlotSet unstored = SlotSet.EMPTY;
 
+    /** Slots that this primary has added while their former owner may have keys. It claims them only when the node allows it. */
+    public SlotSet withheld = SlotSet.EMPTY;
+
+    /** The slots of this primary that it does not claim yet. */
+    public SlotSet unannounced() {
+        return withheld.isEmpty() ? unstored : unstored.plus(withheld);
+    }
+
     /** Whether this node may have the only copy of keys, even if its shard has no slots. */
     public boolean mayHaveKeys() {
         return !migrating.isEmpty() || !importing.isEmpty() || !stray.isEmpty();

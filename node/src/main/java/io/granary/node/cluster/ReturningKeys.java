@@ -13,13 +13,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Keeps a slot of this primary open while another node, the holder, still has keys of it, and closes the slot when they have arrived.
@@ -30,6 +34,9 @@ import java.util.function.Supplier;
  * <p>RULE. The owner acknowledges these commands, but the slot stays MIGRATING to the holder, and the migration is {@linkplain
  * KeyMoves#reverse reversed}. The owner polls the holder with commands that Redis and Valkey know, too. Only the open slot survives a
  * restart or a failover, which leaves an ordinary interrupted migration.
+ *
+ * <p>A former owner would delete its keys of a closed slot when it sees the claim of the new one. The new owner therefore withholds its
+ * claim until it has opened the slot there.
  */
 final class ReturningKeys implements AutoCloseable {
 
@@ -41,17 +48,24 @@ final class ReturningKeys implements AutoCloseable {
     private final Supplier<ClusterView> view;
     private final KeyMoves moves;
     private final NodeConnector connector;
+    private final IntPredicate announce;
     private final IntConsumer close;
     private final NodeLog log;
     private final ExecutorService poller;
     private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final Set<Integer> withheld = ConcurrentHashMap.newKeySet();
 
-    /** @param close closes a slot whose holder has no keys left, and returns when it has */
+    /**
+     * @param announce tries to announce the withheld claim of a slot, and returns whether it has
+     * @param close closes a slot whose holder has no keys left, and returns when it has
+     */
     ReturningKeys(
-            Supplier<ClusterView> view, KeyMoves moves, NodeConnector connector, IntConsumer close, NodeLog log, NodeThreads threads) {
+            Supplier<ClusterView> view, KeyMoves moves, NodeConnector connector, IntPredicate announce, IntConsumer close, NodeLog log,
+            NodeThreads threads) {
         this.view = view;
         this.moves = moves;
         this.connector = connector;
+        this.announce = announce;
         this.close = close;
         this.log = log;
         poller = threads.vital().serial("returning-keys");
@@ -62,6 +76,11 @@ final class ReturningKeys implements AutoCloseable {
         try (Holders holders = new Holders()) {
             return holders.keysOf(slot) != 0;
         }
+    }
+
+    /** Records that the claim of a slot waits for its holder. {@link #watch} must follow. */
+    void withhold(int slot) {
+        withheld.add(slot);
     }
 
     /** Polls the holders until each reversed slot is closed. Returns at once. */
@@ -77,7 +96,8 @@ final class ReturningKeys implements AutoCloseable {
 
     private List<Integer> awaitedSlots() {
         ClusterView now = view.get();
-        return now.migrating().keySet().stream().filter(slot -> now.isMine(slot) && moves.isReversed(slot)).toList();
+        Stream<Integer> reversed = now.migrating().keySet().stream().filter(slot -> now.isMine(slot) && moves.isReversed(slot));
+        return Stream.concat(withheld.stream(), reversed).distinct().toList();
     }
 
     /** Polls often while keys arrive, and backs off while no tool moves them. */
@@ -89,6 +109,12 @@ final class ReturningKeys implements AutoCloseable {
             for (List<Integer> slots = awaitedSlots(); !slots.isEmpty() && !poller.isShutdown(); slots = awaitedSlots()) {
                 long left = 0;
                 for (int slot : slots) {
+                    if (withheld.remove(slot)) {
+                        if (holders.open(slot) == UNKNOWN || !announce.test(slot)) {
+                            withheld.add(slot);
+                        }
+                        continue;
+                    }
                     long keys = holders.keysOf(slot);
                     left += keys;
                     if (keys == 0) {
@@ -102,12 +128,39 @@ final class ReturningKeys implements AutoCloseable {
         }
     }
 
+    private interface Request {
+
+        long send(NodeConnection holder) throws IOException;
+    }
+
     /** The connections of one thread. */
     private final class Holders implements AutoCloseable {
 
         private final Map<NodeId, NodeConnection> connections = new HashMap<>();
 
         long keysOf(int slot) {
+            // a holder that has just restarted may lack keys that its replica has
+            return ask(slot, holder -> holder.order("CLUSTER", "INFO").contains("cluster_state:ok")
+                    ? Long.parseLong(holder.order("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot))) : UNKNOWN);
+        }
+
+        /** Makes a slot MIGRATING at a holder that still owns it. Returns 0 when a claim would delete no keys there. */
+        long open(int slot) {
+            NodeView myself = view.get().myself();
+            return !myself.isPrimary() ? 0 : ask(slot, holder -> {
+                try {
+                    holder.order("CLUSTER", "SETSLOT", Integer.toString(slot), "MIGRATING", myself.id().hex());
+                } catch (NodeConnection.Refusal refusal) {
+                    if (!refusal.text().contains("not the owner")) {
+                        throw refusal;
+                    }
+                }
+                return 0;
+            });
+        }
+
+        /** Returns 0 if there is no holder to wait for. */
+        private long ask(int slot, Request request) {
             ClusterView now = view.get();
             NodeView holder = now.migratingTo(slot);
             // a primary joins another shard only without keys
@@ -115,28 +168,25 @@ final class ReturningKeys implements AutoCloseable {
                 return 0;
             }
             try {
-                return holder.isUnreachable() ? UNKNOWN : count(holder, slot);
+                return holder.isUnreachable() ? UNKNOWN : request.send(connectionTo(holder));
             } catch (IOException | RejectedExecutionException failure) {
                 NodeConnection broken = connections.remove(holder.id());
                 if (broken != null) {
                     broken.close();
                 }
                 if (failure instanceof NodeConnection.Refusal refusal && refusal.kind().concernsLogin()) {
-                    log.warning("Closing slot " + slot + " although " + holder.address() + " may have keys of it: " + refusal.text());
+                    log.warning("Not waiting for the keys of slot " + slot + " at " + holder.address() + ": " + refusal.text());
                     return 0;
                 }
                 return UNKNOWN;
             }
         }
 
-        private long count(NodeView holder, int slot) throws IOException {
+        private NodeConnection connectionTo(NodeView holder) throws IOException {
             if (!connections.containsKey(holder.id())) {
                 connections.put(holder.id(), connector.open(holder));
             }
-            NodeConnection connection = Objects.requireNonNull(connections.get(holder.id()));
-            // a holder that has just restarted may lack keys that its replica has
-            return connection.order("CLUSTER", "INFO").contains("cluster_state:ok")
-                    ? Long.parseLong(connection.order("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot))) : UNKNOWN;
+            return Objects.requireNonNull(connections.get(holder.id()));
         }
 
         @Override

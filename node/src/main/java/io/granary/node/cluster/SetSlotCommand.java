@@ -110,7 +110,8 @@ final class SetSlotCommand implements AutoCloseable {
     /** Supplies the parts of the node that are created after the cluster. */
     void connect(NodeConnector connector, Supplier<ConfirmedReads> confirmedReads) {
         reads = confirmedReads;
-        returning = new ReturningKeys(services::view, condition.keyMoves(), connector, this::closeReturned, log, threads);
+        returning = new ReturningKeys(
+                services::view, condition.keyMoves(), connector, this::announceClaim, this::closeReturned, log, threads);
     }
 
     /**
@@ -168,9 +169,23 @@ final class SetSlotCommand implements AutoCloseable {
                     condition.keyMoves().interrupt(slot);
                     condition.keyMoves().reverse(slot);
                     requireAccepted(tellAndMake(wish).join());
+                    Objects.requireNonNull(returning).withhold(slot);
                 }
             }
         }
+    }
+
+    /** Returns false if a successor could still inherit the claim without the open slot. Without a write quorum, the wait is bounded. */
+    private boolean announceClaim(int slot) {
+        ClusterView view = services.view();
+        if (view.myself().isPrimary() && view.migratingTo(slot) != null && news.hasReaders()) {
+            services.replicas().awaitAll(REPLICAS_MS);
+            // a primary gets no lease before it claims its first slot
+            if (condition.writeQuorum() && !Objects.requireNonNull(reads).get().makeLogSafe()) {
+                return false;
+            }
+        }
+        return services.ask(new OperatorRequest.AnnounceClaim(slot)).error() == null;
     }
 
     /** See {@link ReturningKeys#watch}. */

@@ -160,6 +160,11 @@ public final class ConfirmedReads {
         return await(term, clock.nanos() + unit.toNanos(timeout));
     }
 
+    /** Whether the log is safe up to its present end, regardless of the lease. See {@link ReplyGate#makeSafe}. */
+    public boolean makeLogSafe() {
+        return gate.makeSafe(endOf(Router.NO_KEYS));
+    }
+
     /**
      * Waits until all that this primary has read since the beginning of a term is confirmed. Returns false if it cannot be confirmed, or if
      * the time is over. Not for an event loop.

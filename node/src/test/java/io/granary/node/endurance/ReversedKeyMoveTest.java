@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
@@ -147,6 +148,63 @@ class ReversedKeyMoveTest {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    @Simulated
+    void aSourceThatHasClosedTheSlotKeepsItsKeys() throws IOException {
+        start("no");
+        closeAtSource();
+        fix(p2, p1, LEFT);
+    }
+
+    @Simulated
+    void aSourceThatHasClosedTheSlotKeepsItsKeysIfItIsTheFirstSlotOfTheTarget() throws IOException {
+        form("majority");
+        p2 = cluster.newMember("P4");
+        moveHalf();
+        closeAtSource();
+        claim(p2, LEFT);
+        cluster.await("P1 yields", () -> !p1.view().isMine(SLOT));
+        release(p1, p2, LEFT);
+        finish(p2, p1, LEFT);
+    }
+
+    @Simulated
+    void aTargetClaimsItsFirstSlotAlthoughItsReplicaHasFailed() throws IOException {
+        form("majority");
+        p2 = cluster.newMember("P4");
+        moveHalf();
+        tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
+        cluster.replicaOf(p2).kill(false);
+        addSlot(p2);
+        cluster.await("P1 yields", () -> !p1.view().isMine(SLOT));
+        assertNotHidden(LEFT);
+    }
+
+    /** STABLE takes effect at once while the target is unreachable. */
+    private void closeAtSource() {
+        DurableCluster.reject(p1, List.of(p2));
+        cluster.await("P1 suspects the target", () -> !p1.view().reaches(p2.id()));
+        assertThat(p1.accepts("CLUSTER", "SETSLOT", NUMBER, "STABLE")).isTrue();
+        assertThat(p1.view().migrating()).isEmpty();
+        p1.host().bothWays(Host::healTowards, Stream.of(p2.host()));
+        cluster.await("both reach each other", () -> p1.view().reaches(p2.id()) && p2.view().reaches(p1.id()));
+        cluster.await("the target serves", () -> asking(p2, "GET", MOVED).equals("100"));
+    }
+
+    @Simulated
+    void aSuccessorDoesNotInheritTheClaimWithoutTheOpenSlot() throws IOException {
+        start("majority");
+        JvmNode r2 = cluster.replicaOf(p2);
+        tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
+        assertThat(r2.accepts("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")).isTrue();
+        assertThat(p2.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+        addSlot(p2);
+        Pause.ms(300);
+        p2.kill(false);
+        cluster.await("R2 is elected", () -> r2.view().myself().isPrimary());
+        cluster.await("R2 routes requests", () -> r2.ask("EXISTS", LEFT).matches("0|(ASK|MOVED) .*"));
+        assertNotHidden(LEFT);
     }
 
     @Simulated
