@@ -189,19 +189,20 @@ public final class ClusterSlotsCommands {
     }
 
     /**
-     * The stores of a slot in the selected database. Those of standalone servers belong to database 0. So do all stores of a slot that
-     * moves key by key, because redis-cli asks only for this database: MIGRATE then moves a key with those of the same name.
+     * The stores of a slot in the selected database. Those of standalone servers belong to database 0. So do all stores of a slot in
+     * transit, because redis-cli and {@link ReturningKeys} ask only for this database: MIGRATE moves a key with those of the same name.
      */
     private List<SlotStore> stores(SlotCall call, int slot) {
         DatabaseNumbers numbers = call.keyspace().numbers();
-        boolean moves = isOpen(slot);
+        boolean moves = isInTransit(slot);
         return call.keyspace().stores(slot).stream().filter(store -> store.database() == call.database()
                 || call.database() == 0 && (moves || numbers.isStandalone(store.database()))).toList();
     }
 
-    private boolean isOpen(int slot) {
+    /** Whether a slot is open, or belongs to another shard. A repair closes such a slot for a moment before it moves the keys. */
+    private boolean isInTransit(int slot) {
         ClusterView view = services.view();
-        return view.migratingTo(slot) != null || view.importingFrom(slot) != null;
+        return view.migratingTo(slot) != null || view.importingFrom(slot) != null || !view.isOfMyShard(slot);
     }
 
     /**
@@ -209,7 +210,7 @@ public final class ClusterSlotsCommands {
      * and REPLICATE refuse while they are there.
      */
     private boolean showsMarkers(int slot) {
-        return isOpen(slot) || !services.view().isOfMyShard(slot);
+        return isInTransit(slot);
     }
 
     /** Replies with the first keys of a slot, database by database. A name that is in several of them is there once. */

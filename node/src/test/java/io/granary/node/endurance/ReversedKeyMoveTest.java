@@ -208,6 +208,26 @@ class ReversedKeyMoveTest {
     }
 
     @Simulated
+    void theOwnerAwaitsKeysOfOtherDatabasesWhileTheHolderHasClosedTheSlot() throws IOException {
+        start("no");
+        try (Connection client = Connection.to(p2.port())) {
+            client.ask("SELECT", "1");
+            client.ask("ASKING");
+            assertThat(client.ask("SET", MOVED, "100").text()).isEqualTo("OK");
+        }
+        assertThat(asking(p2, "DEL", MOVED)).isEqualTo("1");
+        claim(p1, MOVED);
+        release(p2, p1, MOVED);
+        assertThat(p1.view().migrating()).containsOnlyKeys(SLOT);
+        send(p2, p1, MOVED);
+        cluster.await("P1 closes the slot", () -> p1.view().settled());
+        try (Connection client = Connection.to(p1.port())) {
+            client.ask("SELECT", "1");
+            assertThat(client.ask("GET", MOVED).text()).isEqualTo("100");
+        }
+    }
+
+    @Simulated
     void aReversedMigrationCanBeResumed() {
         start("no");
         tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");

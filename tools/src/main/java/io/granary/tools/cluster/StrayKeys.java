@@ -58,8 +58,8 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
     }
 
     /**
-     * The number of keys that a node has in each of the requested slots; 0 for all other slots. In an open slot, keys of other databases
-     * than 0 may count twice, because Granary also counts them in database 0.
+     * The number of keys that a node has in each of the requested slots; 0 for all other slots. In an open or foreign slot, keys of other
+     * databases than 0 may count twice, because Granary also counts them in database 0.
      */
     public static int[] counts(NodeReport node, SlotSet asked, Access access) throws IOException {
         int[] counts = new int[Slot.COUNT];
