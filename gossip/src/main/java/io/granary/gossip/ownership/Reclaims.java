@@ -126,7 +126,7 @@ public final class Reclaims {
     }
 
     private boolean mayOwnSlots(Node node) {
-        if (node.isFailing()) {
+        if (node.is(NodeFlag.FAIL)) {
             return node.ownsSlots() && state.successorOf(node, node.configEpoch() + 1) == null;
         }
         return node.isPrimary() && !node.is(NodeFlag.HANDSHAKE) && !node.is(NodeFlag.NOADDR);

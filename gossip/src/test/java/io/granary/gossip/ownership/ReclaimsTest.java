@@ -210,6 +210,22 @@ final class ReclaimsTest {
         assertEquals(List.of(), third.dropped);
     }
 
+    /** The slot may have moved on to that primary. */
+    @Test
+    void aSourceWaitsForAPrimaryWithoutSlotsUntilItHasFailed() {
+        Machine added = hood.machine();
+        hood.meet(added, source);
+        hood.pass(3000);
+        yieldInAMinority(source, target);
+        hood.heal();
+        hood.separate(source, added);
+        settle();
+        assertFalse(source.view.isMine(SLOT));
+
+        added.stop();
+        assertOpenAgain(source, heir);
+    }
+
     @Test
     void aSourceForgetsTheSlotOnceItsTargetHasBeenHealthyForAWhile() {
         open(source, target);
