@@ -79,7 +79,7 @@ final class StoredState {
                 node.meeting ? 0 : node.pongReceivedMs,
                 node.configEpoch(),
                 node == state.myself || node.openLink() != null,
-                node.slots());
+                node == state.myself ? node.slots().minus(state.open.withheld) : node.slots());
     }
 
     /** Restores the state from the file. The state must contain no node but this one. */

@@ -21,7 +21,7 @@ public final class OpenSlots {
     /** Slots that have arrived key by key, or were reclaimed. This primary claims them only when its nodes file has them. */
     public SlotSet unstored = SlotSet.EMPTY;
 
-    /** Slots that this primary has added while their former owner may have keys. It claims them only when the node allows it. */
+    /** Slots that this primary has added while their former owner may have keys. It neither claims nor stores them yet. */
     public SlotSet withheld = SlotSet.EMPTY;
 
     /** The slots of this primary that it does not claim yet. */

@@ -34,6 +34,7 @@ class ReversedKeyMoveTest {
     private void start(String quorum) {
         form(quorum);
         cluster.newReplica("R1", p1);
+        cluster.newReplica("R2", p2);
         moveHalf();
     }
 
@@ -45,7 +46,6 @@ class ReversedKeyMoveTest {
     }
 
     private void moveHalf() {
-        cluster.newReplica("R2", p2);
         cluster.awaitCountedReplicas();
         KeyByKeyMove move = new KeyByKeyMove(cluster, p1, p2);
         assertThat(p1.accepts("MSET", MOVED, "100", LEFT, "100") && move.opens()).isTrue();
@@ -161,6 +161,7 @@ class ReversedKeyMoveTest {
     void aSourceThatHasClosedTheSlotKeepsItsKeysIfItIsTheFirstSlotOfTheTarget() throws IOException {
         form("majority");
         p2 = cluster.newMember("P4");
+        cluster.newReplica("R4", p2);
         moveHalf();
         closeAtSource();
         claim(p2, LEFT);
@@ -173,12 +174,30 @@ class ReversedKeyMoveTest {
     void aTargetClaimsItsFirstSlotAlthoughItsReplicaHasFailed() throws IOException {
         form("majority");
         p2 = cluster.newMember("P4");
+        cluster.newReplica("R4", p2);
         moveHalf();
         tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
         cluster.replicaOf(p2).kill(false);
         addSlot(p2);
         cluster.await("P1 yields", () -> !p1.view().isMine(SLOT));
         assertNotHidden(LEFT);
+    }
+
+    @Simulated
+    void aRestartOfTheTargetDoesNotAnnounceItsWithheldClaim() throws IOException {
+        form("no");
+        moveHalf();
+        closeAtSource();
+        tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
+        DurableCluster.reject(p1, List.of(p2));
+        addSlot(p2);
+        p2.kill(false);
+        p1.host().bothWays(Host::healTowards, Stream.of(p2.host()));
+        p2.start();
+        cluster.await("both agree on the owner", () -> p2.isWell() && p1.view().isMine(SLOT) != p2.view().isMine(SLOT)
+                && p2.view().owner(SLOT) != null);
+        assertThat(p1.ask("GET", LEFT)).isEqualTo("100");
+        fix(p2, p1, LEFT);
     }
 
     /** STABLE takes effect at once while the target is unreachable. */
