@@ -74,14 +74,32 @@ final class AofSettings {
         return enabled.value();
     }
 
+    /** Whether the operator has set {@code appendonly}. */
+    boolean isEnabledChosen() {
+        return enabled.isChosen();
+    }
+
+    String rdbName() {
+        return configuration.text("dbfilename").value();
+    }
+
+    /** False if only {@code dbfilename} tells this server from others in its directory, so that the append-only file may be theirs. */
+    boolean namesShowOwner() {
+        return isDefault(configuration.text("dbfilename")) || !isDefault(folder) || !isDefault(fileName);
+    }
+
+    /** The path to which the lock and the marks of the append-only file add their endings. Several servers may share one folder. */
+    Path stem() {
+        return isDefault(fileName) ? folder() : folder().resolveSibling(folder.value() + "." + fileName.value());
+    }
+
+    private static boolean isDefault(TextSetting setting) {
+        return setting.value().equals(setting.directive().initial());
+    }
+
     /** The folder according to the current directives: {@code dir} may change. */
     Path folder() {
         return configuration.directory().toAbsolutePath().resolve(folder.value());
-    }
-
-    /** The path of the single file of Redis before version 7. */
-    Path singleFile() {
-        return configuration.directory().toAbsolutePath().resolve(fileName.value());
     }
 
     /** The first part of all file names. */

@@ -33,6 +33,34 @@ class LatestFilesLeadTest {
         requireLastWrite("no", "base.aof", 20);
     }
 
+    /** The directive is off again after the restart, and the snapshot is older than the replica's. */
+    @Simulated
+    void aNodeReportsTheOffsetOfTheFileThatItLoads() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "no", "--appendfsync", "always",
+                "--cluster-write-quorum", "majority", "--cluster-shared", "")) {
+            EmbeddedNode primary = cluster.node(0);
+            EmbeddedNode replica = cluster.node(3);
+            try (Connection client = Connection.to(primary.port()); Connection ofReplica = Connection.to(replica.port())) {
+                await().until(() -> client.ask("SAVE").text().equals("OK"));
+                client.configure("appendonly", "yes");
+                await().until(() -> client.ask("SET", KEY, "old").text().equals("OK"));
+                await().until(() -> ofReplica.ask("DBSIZE").text().equals("1") && ofReplica.ask("SAVE").text().equals("OK"));
+                replica.stop();
+                await().until(() -> client.ask("SET", KEY, "new").text().equals("OK"));
+                await().until(() -> client.ask("WAITAOF", "1", "0", "100").items().getFirst().text().equals("1"));
+            }
+            primary.stop();
+
+            replica.start();
+            primary.start();
+            cluster.awaitOk();
+
+            try (Connection client = Connection.to(primary.port())) {
+                assertThat(client.ask("GET", KEY).text()).isEqualTo("new");
+            }
+        }
+    }
+
     private static void requireLastWrite(String preamble, String base, int bytesLeft) throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes", "--appendfsync", "always",
                 "--cluster-write-quorum", "majority", "--aof-use-rdb-preamble", preamble)) {

@@ -1,0 +1,225 @@
+package io.granary.node.aof;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Folders;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node loads the newer one of its RDB file and its append-only file, whatever {@code appendonly} says. No node saves at its end. */
+class NewestFileTest {
+
+    @TempDir
+    private Path folder;
+    @TempDir
+    private Path backup;
+
+    /** Runs a server with one client. */
+    private void run(Kind kind, String appendOnly, String... commands) {
+        try (LiveServer server = kind.start("--dir", folder.toString(), "--appendonly", appendOnly, "--appendfsync", "always");
+                Connection client = server.connect()) {
+            for (String command : commands) {
+                await().until(() -> client.ask("INFO", "persistence").text().contains("\nloading:0"));
+                assertThat(client.cli(command.split(" "))).doesNotContain("error");
+                await().untilAsserted(() -> assertThat(client.ask("INFO", "persistence").text())
+                        .contains("aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0"));
+            }
+        }
+    }
+
+    private void run(String appendOnly, String... commands) {
+        run(Kind.GRANARY, appendOnly, commands);
+    }
+
+    private String loaded(String appendOnly) {
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", appendOnly); Connection client = node.connect()) {
+            return client.ask("GET", "k").text();
+        }
+    }
+
+    /** Leaves what release 0.7.0 leaves without cluster mode. */
+    private void removeMarks() throws IOException {
+        for (String name : List.of("appendonlydir.order", "appendonlydir.own", "dump.rdb.own")) {
+            Files.deleteIfExists(folder.resolve(name));
+        }
+    }
+
+    /** As a copy of the directory whose last file is the older one. */
+    private void resetTimes(String last) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path file : files.toList()) {
+                Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(file.startsWith(folder.resolve(last)) ? 99 : 90)));
+            }
+        }
+    }
+
+    private List<String> copies() throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString()).filter(name -> name.contains(".kept-"))
+                    .map(name -> name.substring(0, name.indexOf(".kept-"))).toList();
+        }
+    }
+
+    @Test
+    void writesSurviveWhileTheDirectiveChangesBackAndForth() throws IOException {
+        run("no", "SET k 1", "SAVE", "CONFIG SET appendonly yes", "INCR k");
+        resetTimes("dump.rdb");
+        run("no", "INCR k", "SAVE");
+        resetTimes("appendonlydir");
+        run("yes", "INCR k");
+
+        assertThat(loaded("no")).isEqualTo("4");
+        assertThat(loaded("yes")).isEqualTo("4");
+        assertThat(copies()).isEmpty();
+    }
+
+    @Test
+    void anAppendOnlyFileAloneIsLoadedAlthoughItIsOff() {
+        run("no", "CONFIG SET appendonly yes", "SET k 1");
+        assertThat(loaded("no")).isEqualTo("1");
+    }
+
+    @Test
+    void aBaseOfCommandsIsNewerThanTheSaveOfAnEarlierProcess() throws IOException {
+        run("yes", "SET k 1", "SAVE");
+        run("yes", "INCR k", "CONFIG SET aof-use-rdb-preamble no", "BGREWRITEAOF");
+        resetTimes("dump.rdb");
+        assertThat(loaded("no")).isEqualTo("2");
+    }
+
+    @Test
+    void aDeletedRdbFileDoesNotBringBackOlderData() throws IOException {
+        run("yes", "SET k 1", "CONFIG SET appendonly no");
+        run("no", "INCR k", "SAVE");
+        Files.delete(folder.resolve("dump.rdb"));
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "no"); Connection client = node.connect()) {
+            assertThat(client.ask("DBSIZE").text()).isEqualTo("0");
+        }
+    }
+
+    // ---- without marks ----
+
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void theHistoryShowsAStaleAppendOnlyFile(String appendOnly) throws IOException {
+        run("yes", "SET k 1", "CONFIG SET appendonly no", "INCR k", "SAVE");
+        removeMarks();
+        resetTimes("appendonlydir");
+        assertThat(loaded(appendOnly)).isEqualTo("2");
+        assertThat(copies()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void theHistoryShowsAStaleRdbFile(String appendOnly) throws IOException {
+        run("yes", "SET k 1", "SAVE");
+        run("yes", "INCR k");
+        removeMarks();
+        resetTimes("dump.rdb");
+        assertThat(loaded(appendOnly)).isEqualTo("2");
+        assertThat(copies()).isEmpty();
+    }
+
+    @Test
+    void anAppendOnlyFileThatAnEarlierReleaseHasIgnoredIsKept() throws IOException {
+        run("yes", "SET k 1", "SAVE", "SET k ignored");
+        Files.move(folder.resolve("appendonlydir"), backup.resolve("appendonlydir"));
+        run("no", "SET k 2", "SAVE");
+        Files.move(backup.resolve("appendonlydir"), folder.resolve("appendonlydir"));
+        removeMarks();
+        resetTimes("appendonlydir");
+
+        assertThat(loaded("yes")).isEqualTo("2");
+        assertThat(copies()).containsExactly("appendonlydir");
+    }
+
+    // ---- files of an operator ----
+
+    private void restoreOlder(String name) throws IOException {
+        run("yes", "SET k restored", "SAVE");
+        Folders.copy(folder, backup);
+        run("yes", "SET k later", "BGREWRITEAOF", "SAVE");
+        Folders.delete(folder.resolve(name));
+        Files.move(backup.resolve(name), folder.resolve(name), REPLACE_EXISTING);
+    }
+
+    @Test
+    void aRestoredRdbFileBesideAnEnabledAppendOnlyFileStopsTheStart() throws IOException {
+        restoreOlder("dump.rdb");
+        assertThatThrownBy(() -> loaded("yes")).hasMessageContainingAll("dump.rdb was replaced", "To load dump.rdb, move appendonlydir");
+
+        Folders.delete(folder.resolve("appendonlydir"));
+        assertThat(loaded("yes")).isEqualTo("restored");
+        assertThat(loaded("yes")).isEqualTo("restored");
+    }
+
+    @Test
+    void aRestoredRdbFileCountsIfTheAppendOnlyFileIsOff() throws IOException {
+        restoreOlder("dump.rdb");
+        assertThat(loaded("no")).isEqualTo("restored");
+        assertThat(loaded("yes")).isEqualTo("restored");
+    }
+
+    @Test
+    void aRestoredAppendOnlyFileCounts() throws IOException {
+        restoreOlder("appendonlydir");
+        assertThat(loaded("yes")).isEqualTo("restored");
+        assertThat(loaded("yes")).isEqualTo("restored");
+        assertThat(copies()).containsExactly("dump.rdb");
+    }
+
+    // ---- files of Redis ----
+
+    /** Modification times are only as precise as the kernel's tick. */
+    private static final String TICK = "DEBUG SLEEP 0.02";
+
+    @Test
+    @Tag("system")
+    void aStaleAppendOnlyFileOfRedisIsNotLoaded() throws IOException {
+        run(Kind.REDIS, "yes", "SET k 1", "CONFIG SET appendonly no", "INCR k", "DEBUG SLEEP 1.1", "SAVE");
+        assertThat(loaded("yes")).isEqualTo("2");
+        assertThat(copies()).containsExactly("appendonlydir");
+    }
+
+    @Test
+    @Tag("system")
+    void aStaleRdbFileOfRedisIsNotLoaded() {
+        run(Kind.REDIS, "yes", "SET k 1", "SAVE", TICK, "INCR k");
+        assertThat(loaded("no")).isEqualTo("2");
+    }
+
+    @Test
+    @Tag("system")
+    void redisContinuesTheFilesOfANode() {
+        run("yes", "SET k 1", "SAVE");
+        run(Kind.REDIS, "yes", "INCR k", "SAVE", TICK, "INCR k");
+        assertThat(loaded("yes")).isEqualTo("3");
+    }
+
+    @Test
+    @Tag("system")
+    void aCopiedDirectoryOfRedisNeedsTheDirective() throws IOException {
+        run(Kind.REDIS, "yes", "SET k 1", "SAVE", "INCR k");
+        resetTimes("dump.rdb");
+        assertThatThrownBy(() -> TestNode.start("--dir", folder.toString()).close())
+                .hasMessageContainingAll("cannot tell whether", "dump.rdb", "appendonlydir");
+        assertThat(loaded("yes")).isEqualTo("2");
+    }
+}
