@@ -92,8 +92,8 @@ final class FileAges {
             return Newer.AOF;
         }
         long aofWrittenMs = disk.modifiedMs(parts.getFirst());
-        // A copy has later modification times than its original, and all its files have about the same one.
-        boolean original = aofWrittenMs < savedMs + PRECISION_MS || rdbWrittenMs < savedMs + PRECISION_MS;
+        // A copy resets the modification times. An original base file was complete before the next snapshot began.
+        boolean original = aofWrittenMs < savedMs || (!baseIsOlder() && rdbWrittenMs < savedMs + PRECISION_MS);
         for (Path part : parts) {
             aofWrittenMs = disk.size(part) == 0 ? aofWrittenMs : Math.max(aofWrittenMs, disk.modifiedMs(part));
         }
@@ -104,11 +104,20 @@ final class FileAges {
             return Newer.AOF;
         }
         // Redis may have appended to its file during the save. Granary has not, because such a save has an offset of that file.
-        return original && aofHasOffset() && aofWrittenMs < rdbWrittenMs ? Newer.RDB : Newer.UNKNOWN;
+        if (original && aofHasOffset() && aofWrittenMs < rdbWrittenMs) {
+            return Newer.RDB;
+        }
+        // a process that had continued the append-only file after the save would have added a replication ID
+        ReplicationPoint ofBase = base.point();
+        return savedWithoutAof() && ofBase != null && ofBase.id().equals(ids.getLast()) ? Newer.RDB : Newer.UNKNOWN;
     }
 
     /** Whether the RDB file was saved after the base file, while the append-only file was off. That may have been continued later. */
     boolean savedWithoutAof() {
-        return aofHasOffset() && base.createdSeconds() >= 0 && base.createdSeconds() < rdb.createdSeconds();
+        return aofHasOffset() && baseIsOlder();
+    }
+
+    private boolean baseIsOlder() {
+        return base.createdSeconds() >= 0 && base.createdSeconds() < rdb.createdSeconds();
     }
 }

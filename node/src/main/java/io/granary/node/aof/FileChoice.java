@@ -21,7 +21,7 @@ import java.util.List;
  * <li>The node loads an operator's file if {@code appendonly} selects it.
  * <li>The history of one file includes the other: see {@link FileAges}.
  * <li>One file was written later. The node keeps a copy of the other one, which may have writes of its own.
- * <li>An explicit {@code appendonly} line says which file the previous server has used. Without one, the node refuses to start.
+ * <li>The configuration shows which file the previous server has used. Otherwise the node refuses to start.
  * </ol>
  *
  * <p>A node never ignores an operator's RDB file silently. It refuses to start, or in a cluster, where the newest data of the shard count
@@ -148,12 +148,10 @@ final class FileChoice {
         if (newer != Newer.UNKNOWN) {
             return newer;
         }
-        if (settings.isEnabledChosen()) {
-            return selected();
-        }
-        if (ages.savedWithoutAof()) {
-            // only an explicit line would have made an earlier release continue the append-only file
-            return Newer.RDB;
+        // only an explicit line has made Redis or an earlier release use the append-only file
+        boolean askedForAof = settings.isEnabledChosen() && settings.enabled();
+        if (ages.savedWithoutAof() ? !askedForAof : settings.isEnabledChosen()) {
+            return askedForAof ? Newer.AOF : Newer.RDB;
         }
         throw refusal("This node cannot tell whether " + rdb.file() + " or " + folder.path() + " has the newest data.");
     }

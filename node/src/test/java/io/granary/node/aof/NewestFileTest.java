@@ -26,6 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A node loads the newer one of its RDB file and its append-only file, whatever {@code appendonly} says. No node saves at its end. */
 class NewestFileTest {
 
+    /** Modification times are only as precise as the kernel's tick. */
+    private static final String TICK = "DEBUG SLEEP 0.02";
+    /** An RDB states its time in whole seconds. */
+    private static final String NEXT_SECOND = "DEBUG SLEEP 1.1";
+
     @TempDir
     private Path folder;
     @TempDir
@@ -150,6 +155,33 @@ class NewestFileTest {
         assertThat(copies()).containsExactly("appendonlydir");
     }
 
+    /** A copy of the directory of an earlier release, whose last run has ignored the append-only file. */
+    private void copyWithUnrelatedRdb() throws IOException {
+        Files.move(folder.resolve("appendonlydir"), backup.resolve("appendonlydir"));
+        run("no", "SET k new", NEXT_SECOND, "SAVE");
+        Files.move(backup.resolve("appendonlydir"), folder.resolve("appendonlydir"));
+        removeMarks();
+        resetTimes("appendonlydir");
+    }
+
+    @Test
+    @Tag("system")
+    void theAppendOnlyFileOfOneEarlierProcessIsStale() throws IOException {
+        run("yes", "SET k stale");
+        copyWithUnrelatedRdb();
+        assertThat(loaded("yes")).isEqualTo("new");
+    }
+
+    @Test
+    @Tag("system")
+    void anAppendOnlyFileThatMayHaveBeenContinuedAfterAnUnrelatedSaveStopsTheStart() throws IOException {
+        run("yes", "SET k 1");
+        run("yes", "INCR k");
+        copyWithUnrelatedRdb();
+        assertThatThrownBy(() -> loaded("yes")).hasMessageContaining("cannot tell whether");
+        assertThat(loaded("no")).isEqualTo("new");
+    }
+
     // ---- files of an operator ----
 
     private void restoreOlder(String name) throws IOException {
@@ -187,13 +219,10 @@ class NewestFileTest {
 
     // ---- files of Redis ----
 
-    /** Modification times are only as precise as the kernel's tick. */
-    private static final String TICK = "DEBUG SLEEP 0.02";
-
     @Test
     @Tag("system")
     void aStaleAppendOnlyFileOfRedisIsNotLoaded() throws IOException {
-        run(Kind.REDIS, "yes", "SET k 1", "CONFIG SET appendonly no", "INCR k", "DEBUG SLEEP 1.1", "SAVE");
+        run(Kind.REDIS, "yes", "SET k 1", "CONFIG SET appendonly no", "INCR k", NEXT_SECOND, "SAVE");
         assertThat(loaded("yes")).isEqualTo("2");
         assertThat(copies()).containsExactly("appendonlydir");
     }
@@ -201,7 +230,7 @@ class NewestFileTest {
     @Test
     @Tag("system")
     void aStaleRdbFileOfRedisIsNotLoaded() {
-        run(Kind.REDIS, "yes", "SET k 1", "SAVE", TICK, "INCR k");
+        run(Kind.REDIS, "yes", "SET k 1", NEXT_SECOND, "SAVE", TICK, "INCR k");
         assertThat(loaded("no")).isEqualTo("2");
     }
 
