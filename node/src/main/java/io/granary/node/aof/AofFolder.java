@@ -112,6 +112,7 @@ final class AofFolder implements ObsoleteFiles.Files {
         if (rewritten) {
             order.beforeNewBase();
             own.remove();
+            removeMarkOfFolder();
         }
         disk.move(temporary, manifestFile());
         // even if the sync fails, the files of this manifest must stay
@@ -119,6 +120,15 @@ final class AofFolder implements ObsoleteFiles.Files {
         disk.syncDirectory(path);
         if (rewritten && base != null && disk.exists(file(base))) {
             own.set(file(base), 0);
+        }
+    }
+
+    /** Release 0.7.0 names its mark after the folder alone. After a downgrade, it would take a new base file for an operator's. */
+    private void removeMarkOfFolder() throws IOException {
+        OwnMark ofFolder = new OwnMark(disk, () -> path);
+        AofManifest.Part base = manifest.base();
+        if (base != null && !ofFolder.contradicts(file(base), Long.MAX_VALUE)) {
+            ofFolder.remove();
         }
     }
 

@@ -83,18 +83,15 @@ final class AofSettings {
         return configuration.text("dbfilename").value();
     }
 
-    /** False if only {@code dbfilename} tells this server from others in its directory, so that the append-only file may be theirs. */
-    boolean namesShowOwner() {
-        return isDefault(configuration.text("dbfilename")) || !isDefault(folder) || !isDefault(fileName);
+    /** Whether the operator has turned off both the append-only file and the save points. */
+    boolean keepsNoFiles() {
+        return !enabled() && configuration.text("save").isEmpty();
     }
 
     /** The path to which the lock and the marks of the append-only file add their endings. Several servers may share one folder. */
     Path stem() {
-        return isDefault(fileName) ? folder() : folder().resolveSibling(folder.value() + "." + fileName.value());
-    }
-
-    private static boolean isDefault(TextSetting setting) {
-        return setting.value().equals(setting.directive().initial());
+        boolean defaultName = fileName.value().equals(fileName.directive().initial());
+        return defaultName ? folder() : folder().resolveSibling(folder.value() + "." + fileName.value());
     }
 
     /** The folder according to the current directives: {@code dir} may change. */

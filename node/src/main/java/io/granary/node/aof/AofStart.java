@@ -59,6 +59,11 @@ final class AofStart {
     /** Decides which files the node loads: see {@link FileChoice}. */
     void choose(ReplacedFiles copies) throws StartFailure {
         chosen = new FileChoice(disk, folders, persistence.loading(), settings, copies, log).choosesAof();
+        if (settings.keepsNoFiles()) {
+            removeMark();
+            // such a node shares its directory with any other server
+            folders.close();
+        }
     }
 
     /** Whether the node starts from these files, and not from the RDB file. */
@@ -109,7 +114,8 @@ final class AofStart {
             }
             AofFolder folder = folder();
             Part last = folder.manifest().current();
-            boolean whole = last != null && complete(folder, last).isSet(folder.size(last), null);
+            // an earlier release leaves the mark in place while it runs with the files off
+            boolean whole = settings.enabled() && last != null && complete(folder, last).isSet(folder.size(last), null);
             return Loading.FileFacts.of(whole, folder.isObsolete(), folder.offset(), folder.historyId());
         } catch (StartFailure | IOException _) {
             // the attempt to load them will show the reason

@@ -24,6 +24,8 @@ import java.util.List;
  * <li>The configuration shows which file the previous server has used. Otherwise the node refuses to start.
  * </ol>
  *
+ * <p>An append-only file that is off is a candidate only if the node has save points, and the mark shows that the file is its own.
+ *
  * <p>A node never ignores an operator's RDB file silently. It refuses to start, or in a cluster, where the newest data of the shard count
  * anyway, reports an older file: see {@link ReplacedFiles}.
  */
@@ -81,24 +83,28 @@ final class FileChoice {
     }
 
     /**
-     * Locks an append-only file that this node has not enabled, unless it belongs to another server. Servers that share a directory may
-     * differ only in their {@code dbfilename}.
+     * Locks an append-only file that is off, and returns whether the node may load it. Without the mark, the file may be another server's,
+     * or be stale although it continues the history of the RDB file.
      */
     private boolean claims(List<Path> parts) throws IOException {
-        boolean own = order.exists() ? order.namesThisRdb()
-                : settings.namesShowOwner() || (rdb.hasFile() && new FileAges(disk, rdb.file(), parts).byHistory() != Newer.UNKNOWN);
-        if (!own) {
-            log.warning(folder.path() + " is not loaded, because it may belong to a server with another 'dbfilename'. If it belongs to "
-                    + "this one, restart with 'appendonly yes'");
-            return false;
+        if (order.namesThisRdb()) {
+            try {
+                folders.lock(folder);
+            } catch (DataLock.InUseException _) {
+                log.notice(folder.path() + " is not loaded, because another server uses it");
+                return false;
+            }
+            if (!settings.keepsNoFiles()) {
+                return true;
+            }
+            // the data of this process will be newer than both files
+            if (!order.supersedes(parts)) {
+                order.remove();
+            }
         }
-        try {
-            folders.lock(folder);
-            return true;
-        } catch (DataLock.InUseException _) {
-            log.notice(folder.path() + " is not loaded, because another server uses it");
-            return false;
-        }
+        log.warning(folder.path() + " is not loaded, because 'appendonly' is no. If it has the newest data of this node, stop the node, "
+                + "move " + settings.rdbName() + " out of the directory, and start it with 'appendonly yes'");
+        return false;
     }
 
     private Newer newer(List<Path> parts) throws IOException, StartFailure {
@@ -110,7 +116,7 @@ final class FileChoice {
             return keepingTheOther(Newer.AOF);
         }
         if (!rdbReplaced && order.knowsRdb()) {
-            return Newer.AOF;
+            return aofAfterRdb();
         }
         FileAges ages = new FileAges(disk, rdb.file(), parts);
         // if Redis has continued the append-only file, it has also saved the RDB file
@@ -122,10 +128,15 @@ final class FileChoice {
         }
         return switch (ages.byHistory()) {
             case RDB -> Newer.RDB;
-            case AOF -> Newer.AOF;
+            case AOF -> aofAfterRdb();
             case NEITHER -> selected();
             case UNKNOWN -> keepingTheOther(later(ages));
         };
+    }
+
+    /** Without its mark, an RDB file that {@code appendonly} selects may be an earlier save that an operator has restored. */
+    private Newer aofAfterRdb() {
+        return settings.enabled() || rdb.hasOwnMark() ? Newer.AOF : keepingTheOther(Newer.AOF);
     }
 
     private Newer selected() {
@@ -134,10 +145,16 @@ final class FileChoice {
 
     private Newer withOperatorsRdb(FileAges ages) throws IOException, StartFailure {
         Newer newer = ages.byHistory();
-        if (!settings.enabled() || newer == Newer.RDB) {
+        if (newer == Newer.RDB) {
             return Newer.RDB;
         }
-        if (newer == Newer.NEITHER || (settings.clustered() && (newer == Newer.AOF || ages.byTime() == Newer.AOF))) {
+        if (newer == Newer.NEITHER) {
+            return selected();
+        }
+        if (!settings.enabled()) {
+            return keepingTheOther(Newer.RDB);
+        }
+        if (settings.clustered() && (newer == Newer.AOF || ages.byTime() == Newer.AOF)) {
             return Newer.AOF;
         }
         throw refusal(rdb.file() + " was replaced while this node was down, and " + folder.path() + " has other data.");
@@ -160,7 +177,7 @@ final class FileChoice {
     private Newer keepingTheOther(Newer newer) {
         if (newer == Newer.AOF) {
             copies.keepOlder(rdb.file(), folder.path());
-        } else if (settings.enabled()) {
+        } else {
             copies.keepOlder(folder.exists() ? folder.path() : folder.singleFile(), rdb.file());
         }
         return newer;

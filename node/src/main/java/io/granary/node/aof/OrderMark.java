@@ -39,10 +39,6 @@ final class OrderMark {
         this.rdb = rdb;
     }
 
-    boolean exists() {
-        return disk.exists(file.file());
-    }
-
     /** Whether the server that has set the mark had the same {@code dbfilename} as this one. */
     boolean namesThisRdb() throws IOException {
         return read().getFirst().equals(rdbName());
@@ -72,6 +68,12 @@ final class OrderMark {
         set(() -> read().getLast());
     }
 
+    /** The removal is on disk when this method returns. */
+    synchronized void remove() throws IOException {
+        disk.delete(file.file());
+        disk.syncDirectory(Objects.requireNonNull(file.file().getParent()));
+    }
+
     private interface Line {
         String read() throws IOException;
     }
@@ -88,7 +90,8 @@ final class OrderMark {
     }
 
     private List<String> read() throws IOException {
-        List<String> lines = exists() ? new String(disk.read(file.file()), StandardCharsets.UTF_8).lines().toList() : List.of();
+        List<String> lines = disk.exists(file.file())
+                ? new String(disk.read(file.file()), StandardCharsets.UTF_8).lines().toList() : List.of();
         return lines.size() == 3 ? lines : List.of("", NONE, NONE);
     }
 

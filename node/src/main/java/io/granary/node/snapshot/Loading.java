@@ -98,6 +98,11 @@ public final class Loading implements ObsoleteFiles.Files {
         return hasFile() && own.contradicts(file(), 0) && !inspect().whole();
     }
 
+    /** Whether {@link #isReplaced} can tell an operator's file from the node's own. */
+    public boolean hasOwnMark() {
+        return own.exists();
+    }
+
     /** From now on the file counts as the node's own. */
     public void markAsOwn() {
         if (hasFile()) {

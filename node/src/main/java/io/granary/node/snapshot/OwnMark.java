@@ -35,9 +35,13 @@ public final class OwnMark {
         return beside.resolveSibling(beside.getFileName() + ".own");
     }
 
+    boolean exists() {
+        return disk.exists(file());
+    }
+
     /** The removal is on disk when this method returns. */
     public void remove() throws IOException {
-        if (disk.exists(file())) {
+        if (exists()) {
             disk.delete(file());
             disk.syncDirectory(Objects.requireNonNull(file().getParent()));
         }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node loads the newer one of its RDB file and its append-only file, whatever {@code appendonly} says. No node saves at its end. */
+/** A node loads the newer of its RDB file and its append-only file, also if {@code appendonly} changes. No node saves at its end. */
 class NewestFileTest {
 
     /** Modification times are only as precise as the kernel's tick. */
@@ -119,7 +119,54 @@ class NewestFileTest {
         }
     }
 
+    @Test
+    void aNodeWithoutFilesLeavesTheAppendOnlyFileAlone() throws IOException {
+        run("yes", "SET k 1");
+        for (String save : List.of("", "", "3600 1")) {
+            try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "no", "--save", save);
+                    Connection client = node.connect()) {
+                assertThat(client.ask("DBSIZE").text()).isEqualTo("0");
+                assertThat(node.log()).contains("appendonlydir is not loaded");
+            }
+        }
+        assertThat(loaded("yes")).isEqualTo("1");
+        assertThat(copies()).isEmpty();
+    }
+
+    @Test
+    void aDamagedAppendOnlyFileDoesNotStopANodeWithoutFiles() throws IOException {
+        run("yes", "SET k 1");
+        Files.writeString(folder.resolve("appendonlydir/appendonly.aof.1.incr.aof"), "damaged\r\n");
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "no", "--save", "");
+                Connection client = node.connect()) {
+            assertThat(client.ask("DBSIZE").text()).isEqualTo("0");
+        }
+    }
+
+    @Test
+    void aRewriteRemovesTheMarkThatAnEarlierReleaseWouldMisread() throws IOException {
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "yes", "--appendfilename", "1.aof");
+                Connection client = node.connect()) {
+            Path earlier = Files.move(folder.resolve("appendonlydir.1.aof.own"), folder.resolve("appendonlydir.own"));
+            client.ask("BGREWRITEAOF");
+            await().until(() -> Files.exists(folder.resolve("appendonlydir.1.aof.own")));
+            assertThat(earlier).doesNotExist();
+        }
+    }
+
     // ---- without marks ----
+
+    @Test
+    void theLogTellsHowToLoadAnAppendOnlyFileThatIsOff() throws IOException {
+        run("yes", "SET k 1");
+        removeMarks();
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "no"); Connection client = node.connect()) {
+            assertThat(node.log()).contains("stop the node, move dump.rdb out of the directory, and start it with 'appendonly yes'");
+            assertThat(client.ask("SAVE").text()).isEqualTo("OK");
+        }
+        Files.delete(folder.resolve("dump.rdb"));
+        assertThat(loaded("yes")).isEqualTo("1");
+    }
 
     @ParameterizedTest
     @ValueSource(strings = {"yes", "no"})
@@ -131,19 +178,19 @@ class NewestFileTest {
         assertThat(copies()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"yes", "no"})
-    void theHistoryShowsAStaleRdbFile(String appendOnly) throws IOException {
+    @Test
+    void theHistoryShowsAStaleRdbFile() throws IOException {
         run("yes", "SET k 1", "SAVE");
         run("yes", "INCR k");
         removeMarks();
         resetTimes("dump.rdb");
-        assertThat(loaded(appendOnly)).isEqualTo("2");
+        assertThat(loaded("yes")).isEqualTo("2");
         assertThat(copies()).isEmpty();
     }
 
-    @Test
-    void anAppendOnlyFileThatAnEarlierReleaseHasIgnoredIsKept() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void anAppendOnlyFileThatAnEarlierReleaseHasIgnoredIsKept(String atFirst) throws IOException {
         run("yes", "SET k 1", "SAVE", "SET k ignored");
         Files.move(folder.resolve("appendonlydir"), backup.resolve("appendonlydir"));
         run("no", "SET k 2", "SAVE");
@@ -151,6 +198,7 @@ class NewestFileTest {
         removeMarks();
         resetTimes("appendonlydir");
 
+        assertThat(loaded(atFirst)).isEqualTo("2");
         assertThat(loaded("yes")).isEqualTo("2");
         assertThat(copies()).containsExactly("appendonlydir");
     }
@@ -207,6 +255,32 @@ class NewestFileTest {
         restoreOlder("dump.rdb");
         assertThat(loaded("no")).isEqualTo("restored");
         assertThat(loaded("yes")).isEqualTo("restored");
+        assertThat(copies()).containsExactly("appendonlydir");
+    }
+
+    @Test
+    void aRestoredRdbFileOfAnEarlierReleaseCountsIfTheAppendOnlyFileIsOff() throws IOException {
+        restoreOlder("dump.rdb");
+        removeMarks();
+        assertThat(loaded("no")).isEqualTo("restored");
+    }
+
+    @Test
+    void aRestoredRdbFileThatLooksLikeAnEarlierSaveIsKept() throws IOException {
+        restoreOlder("dump.rdb");
+        Files.delete(folder.resolve("dump.rdb.own"));
+        assertThat(loaded("no")).isEqualTo("later");
+        assertThat(loaded("no")).isEqualTo("later");
+        assertThat(copies()).containsExactly("dump.rdb");
+    }
+
+    @Test
+    void anRdbFileThatTheNodeHasNeverSeenIsKept() throws IOException {
+        run("no", "CONFIG SET appendonly yes", "SET k restored", "SAVE", "SET k later");
+        // as if the file had been saved by a replica
+        Files.delete(folder.resolve("dump.rdb.own"));
+        assertThat(loaded("no")).isEqualTo("later");
+        assertThat(copies()).containsExactly("dump.rdb");
     }
 
     @Test
@@ -231,7 +305,7 @@ class NewestFileTest {
     @Tag("system")
     void aStaleRdbFileOfRedisIsNotLoaded() {
         run(Kind.REDIS, "yes", "SET k 1", NEXT_SECOND, "SAVE", TICK, "INCR k");
-        assertThat(loaded("no")).isEqualTo("2");
+        assertThat(loaded("yes")).isEqualTo("2");
     }
 
     @Test
@@ -245,7 +319,8 @@ class NewestFileTest {
     @Test
     @Tag("system")
     void aCopiedDirectoryOfRedisNeedsTheDirective() throws IOException {
-        run(Kind.REDIS, "yes", "SET k 1", "SAVE", "INCR k");
+        run("yes", "SET k 1");
+        run(Kind.REDIS, "yes", "SAVE", "INCR k");
         resetTimes("dump.rdb");
         assertThatThrownBy(() -> TestNode.start("--dir", folder.toString()).close())
                 .hasMessageContainingAll("cannot tell whether", "dump.rdb", "appendonlydir");

@@ -7,9 +7,11 @@ import io.granary.node.kit.TestNode;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -57,6 +59,27 @@ class DataLockTest {
         }
         try (TestNode other = start("--appendonly", "no", "--dbfilename", "other.rdb")) {
             assertThat(ask(other, "GET k")).contains("nil");
+        }
+    }
+
+    @Test
+    void aServerDoesNotTakeTheAppendOnlyFileOfAnEarlierReleaseBesideIt() throws IOException {
+        String[] ofOwner = {"--appendonly", "yes", "--appendfsync", "always", "--dbfilename", "b.rdb"};
+        try (TestNode owner = start(ofOwner)) {
+            ask(owner, "SET k owner");
+        }
+        Files.delete(folder.resolve("appendonlydir.order"));
+        try (TestNode other = start("--appendonly", "no"); TestNode owner = start(ofOwner)) {
+            assertThat(ask(other, "GET k")).contains("nil");
+            assertThat(ask(owner, "GET k")).contains("owner");
+        }
+    }
+
+    @Test
+    void aServerWithoutFilesDoesNotKeepTheAppendOnlyFileLocked() {
+        start("--appendonly", "yes", "--save", "").close();
+        try (TestNode _ = start("--appendonly", "no", "--save", ""); TestNode owner = start("--appendonly", "yes", "--save", "")) {
+            assertThat(ask(owner, "SET k 1")).contains("OK");
         }
     }
 
