@@ -171,7 +171,7 @@ public final class SlotMoves {
      *
      * <p>Only IMPORTING and NODE at the target wait for an fsync. After a power failure, no other node would inform the target that it has
      * the slot, so the target would delete the keys. The other three requests do not wait, because a tool migrates thousands of slots. With
-     * a write quorum, each node of both shards syncs the opening of a slot.
+     * a write quorum, each node of both shards syncs the opening of a slot, and STABLE, which no message would repeat.
      */
     public void apply(OperatorRequest.SetSlot request) {
         switch (request) {
@@ -191,8 +191,9 @@ public final class SlotMoves {
             }
         }
         boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
+        boolean opensOrCancels = state.open.contains(request.slot()) || request instanceof OperatorRequest.SetSlotStable;
         if ((state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting))
-                || (state.settings.replicas().writeQuorum() && state.open.contains(request.slot()))) {
+                || (state.settings.replicas().writeQuorum() && opensOrCancels)) {
             state.changedDurably();
         } else {
             state.changedWithoutFsync();

@@ -95,6 +95,21 @@ class ReversedKeyMoveTest {
         fix(r2, p1, LEFT);
     }
 
+    /** No node repeats the request that has closed a slot, and an open slot would refuse writes after the next failover. */
+    @Simulated
+    void aCancelledSlotStaysClosedAfterAPowerCut() throws IOException {
+        start("majority");
+        fix(p1, p2, MOVED);
+        assertThat(new KeyByKeyMove(cluster, p1, p2).opens()).isTrue();
+        tell(p2, MOVED, "SETSLOT", NUMBER, "STABLE");
+        tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
+        DurableCluster.fail(cluster.nodes(), true);
+        cluster.startAllBut(List.of());
+
+        cluster.awaitWhole();
+        assertThat(cluster.owner().ask("INCR", MOVED)).isEqualTo("102");
+    }
+
     /** The client has got its redirect before the repair began. */
     @Simulated
     void aLateClientDoesNotCreateAKeyThatHasReturned() throws IOException {
