@@ -122,6 +122,16 @@ public final class Dataset {
         return new LogPosition(epochOf(known.id(), offset), offset);
     }
 
+    /**
+     * Whether this history is known to have left another one before an offset, and no operator has forced it to since. The next ID tells
+     * where that was at the latest. The end of the former ID does not, because a lagging replica renames its history at its own offset.
+     */
+    public boolean hasLost(String other, long offset) {
+        List<String> later = history.ids().after(other);
+        return offset > 0 && !later.isEmpty() && epochOf(later.getLast(), offset - 1) != ReplicationStatus.NO_EPOCH
+                && later.stream().noneMatch(HistoryIds::isForced);
+    }
+
     /** The branch of this node's history; empty for none. See {@link HistoryIds}. */
     public String branch() {
         return ids.branch();

@@ -87,10 +87,10 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
                 .anyMatch(each -> next <= Long.parseLong(each.substring(named.length())));
     }
 
-    /** Whether this history is known to have left history {@code other} before {@code next}, and no operator has forced it to since. */
-    public boolean hasLost(String other, long next) {
-        Stream<String> later = Stream.concat(Stream.of(id), Stream.of(ancestors().split(","))).takeWhile(each -> !each.startsWith(other));
-        return includes(other, 0) && !includes(other, next) && later.noneMatch(HistoryIds::isForced);
+    /** The IDs that this history has had after a former one, latest first; empty if it does not know that ID as a former one. */
+    List<String> after(String other) {
+        List<String> all = Stream.concat(Stream.of(id), Stream.of(ancestors().split("=[^,]*,?"))).toList();
+        return all.subList(0, Math.max(0, all.indexOf(other)));
     }
 
     /** Whether the history has or had this ID, up to any offset. */

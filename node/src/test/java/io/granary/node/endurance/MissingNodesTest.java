@@ -230,6 +230,25 @@ class MissingNodesTest {
         cluster.awaitEqualReplicas();
     }
 
+    /** A lagging replica takes the next replication ID at its own offset, so it does not know where the previous history has ended. */
+    @Simulated
+    void aFormerPrimaryRejoinsAReplicaThatLaggedAtTheFailover() {
+        start();
+        JvmNode lagging = addInSyncReplica();
+        lagging.kill(false);
+        writeAndSettle();
+        p1.kill(false);
+        awaitValue(r1, "new");
+        lagging.start();
+        cluster.await("R1b is in the set", () -> lagging.ask("INFO", "promise").contains("write_quorum_counted:1"));
+        r1.kill(false);
+        awaitValue(lagging, "new");
+
+        cluster.startAllBut(List.of());
+        cluster.awaitWhole();
+        cluster.awaitEqualReplicas();
+    }
+
     @Simulated
     void aForcedFailoverDiscardsTheWritesOfAReachablePrimary() {
         start();

@@ -49,7 +49,7 @@ public final class ForgottenReplicas {
         // such a primary has waited for no replica at its start, and has no file that could name its branch
         boolean blank = !history.hasHistory() && cluster.ownedBy(cluster.myself()).isEmpty();
         if (blank || cluster.node(replica) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))
-                || history.ids().hasLost(historyId, capabilities.committedOffset() + 1)) {
+                || dataset.hasLost(historyId, capabilities.committedOffset())) {
             throw new CommandException(PeerRefusal.LATER_WRITES_ERROR);
         }
     }
