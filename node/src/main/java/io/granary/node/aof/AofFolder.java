@@ -1,23 +1,21 @@
 package io.granary.node.aof;
 
-import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.FileMark;
+import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.OwnMark;
-import io.granary.node.snapshot.RdbHeader;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementTail;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbDialect;
 import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,31 +27,15 @@ final class AofFolder implements ObsoleteFiles.Files {
     private final Disk disk;
     private final Path path;
     private final String fileName;
-    private final Path stem;
     private final OwnMark own;
-    private final OrderMark order;
     private AofManifest manifest = AofManifest.EMPTY;
 
-    /**
-     * @param fileName the first part of all file names
-     * @param stem see {@link AofSettings#stem}
-     * @param rdbName the name of the RDB file beside the folder
-     */
-    AofFolder(Disk disk, Path path, String fileName, Path stem, Supplier<String> rdbName, NodeLog log) {
+    /** @param fileName the first part of all file names */
+    AofFolder(Disk disk, Path path, String fileName, boolean clustered) {
         this.disk = disk;
         this.path = path;
         this.fileName = fileName;
-        this.stem = stem;
-        own = new OwnMark(disk, () -> stem);
-        order = new OrderMark(disk, log, stem.resolveSibling(stem.getFileName() + ".order"), () -> path.resolveSibling(rdbName.get()));
-    }
-
-    Path stem() {
-        return stem;
-    }
-
-    OrderMark order() {
-        return order;
+        own = new OwnMark(disk, () -> path, clustered);
     }
 
     /** Whether this is the folder with this path, and its files have names that begin with {@code ofFiles}. */
@@ -75,22 +57,6 @@ final class AofFolder implements ObsoleteFiles.Files {
         return disk.exists(manifestFile());
     }
 
-    /** Whether there is a manifest, or the single file of Redis before version 7. */
-    boolean isStored() {
-        return exists() || disk.exists(singleFile());
-    }
-
-    /** Where Redis before version 7 has its single file. */
-    Path singleFile() {
-        return path.resolveSibling(fileName);
-    }
-
-    /** Reads the manifest, and returns the files that a start would load, in their order. */
-    synchronized List<Path> storedParts() throws IOException {
-        read();
-        return hasSingleFile() ? List.of(singleFile()) : manifest.loaded().stream().map(this::file).toList();
-    }
-
     /** Reads the manifest; it is empty if there is none. */
     synchronized void read() throws IOException {
         manifest = disk.exists(manifestFile()) ? AofManifest.read(disk.read(manifestFile())) : AofManifest.EMPTY;
@@ -110,9 +76,7 @@ final class AofFolder implements ObsoleteFiles.Files {
         AofManifest.Part base = next.base();
         boolean rewritten = !Objects.equals(base, manifest.base());
         if (rewritten) {
-            order.beforeNewBase();
             own.remove();
-            removeMarkOfFolder();
         }
         disk.move(temporary, manifestFile());
         // even if the sync fails, the files of this manifest must stay
@@ -120,15 +84,6 @@ final class AofFolder implements ObsoleteFiles.Files {
         disk.syncDirectory(path);
         if (rewritten && base != null && disk.exists(file(base))) {
             own.set(file(base), 0);
-        }
-    }
-
-    /** Release 0.7.0 names its mark after the folder alone. After a downgrade, it would take a new base file for an operator's. */
-    private void removeMarkOfFolder() throws IOException {
-        OwnMark ofFolder = new OwnMark(disk, () -> path);
-        AofManifest.Part base = manifest.base();
-        if (base != null && !ofFolder.contradicts(file(base), Long.MAX_VALUE)) {
-            ofFolder.remove();
         }
     }
 
@@ -140,15 +95,10 @@ final class AofFolder implements ObsoleteFiles.Files {
         }
     }
 
-    /** Whether the folder does not have the files that this node has left. */
-    synchronized boolean isReplaced() throws IOException {
-        AofManifest.Part base = manifest.base();
-        return base != null && own.contradicts(file(base), size() - size(base));
-    }
-
-    /** Hands the folder to a keeper if it {@link #isReplaced}. */
+    /** Hands the folder to a keeper if it does not have the files that this node has left. */
     synchronized void checkOrigin(Consumer<Path> keeper) throws IOException {
-        if (isReplaced()) {
+        AofManifest.Part base = manifest.base();
+        if (base != null && own.contradicts(file(base), size() - size(base))) {
             keeper.accept(path);
             own.remove();
         }
@@ -171,17 +121,16 @@ final class AofFolder implements ObsoleteFiles.Files {
      * Moves the single file of Redis before version 7 into the folder. The manifest is written first. If the node crashes in
      * between, it finds the file in its old place and repeats this.
      */
-    synchronized void takeOver() throws IOException {
+    synchronized void takeOver(Path single) throws IOException {
         replace(AofManifest.ofSingleFile(fileName));
-        disk.move(singleFile(), path.resolve(fileName));
+        disk.move(single, path.resolve(fileName));
         disk.syncDirectory(path);
     }
 
-    /** Whether that single file is still in its old place, and the manifest names no other. */
-    synchronized boolean hasSingleFile() {
-        AofManifest.Part base = manifest.base();
-        boolean awaited = manifest.increments().isEmpty() && (base == null || (base.name().equals(fileName) && !disk.exists(file(base))));
-        return awaited && disk.exists(singleFile());
+    /** Whether the manifest names only that single file, and the file is still in its old place. */
+    synchronized boolean awaitsSingleFile() {
+        return manifest.increments().isEmpty() && manifest.base() != null && manifest.base().name().equals(fileName)
+                && !disk.exists(file(manifest.base()));
     }
 
     /** Creates the folder if there is none. */
@@ -263,16 +212,14 @@ final class AofFolder implements ObsoleteFiles.Files {
     }
 
     private @Nullable ReplicationPoint pointOfSnapshot(AofManifest.Part part) throws IOException {
-        return RdbHeader.read(disk, file(part)).point();
+        try (ReadableByteChannel source = disk.open(file(part))) {
+            return LoadedRdb.point(source, size(part));
+        }
     }
 
     /** Whether a file begins with an RDB. */
     boolean beginsWithSnapshot(AofManifest.Part part) throws IOException {
-        return beginsWithSnapshot(disk, file(part));
-    }
-
-    static boolean beginsWithSnapshot(Disk disk, Path file) throws IOException {
-        byte[] first = Arrays.copyOf(disk.read(file, 0, RdbDialect.HEADER_BYTES), RdbDialect.HEADER_BYTES);
+        byte[] first = Arrays.copyOf(disk.read(file(part), 0, RdbDialect.HEADER_BYTES), RdbDialect.HEADER_BYTES);
         return RdbDialect.isHeader(new String(first, StandardCharsets.ISO_8859_1));
     }
 

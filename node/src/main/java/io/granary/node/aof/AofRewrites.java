@@ -97,7 +97,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         }
         String suffix = settings.baseSuffix();
         if (aof == null) {
-            begin(suffix, () -> null, new LoneBase(folders, suffix, this));
+            begin(suffix, () -> null, new LoneBase(folders.current(), suffix, this));
         } else {
             if (state.phase() == AofState.Phase.ON) {
                 schedule.announce(aof.bytes());

@@ -17,7 +17,6 @@ import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.ReceivedFile;
-import io.granary.node.snapshot.ReplacedFiles;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
 import io.granary.persistence.aof.AofManifest.Part;
@@ -59,7 +58,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private final NodeLog log;
     private final AofSettings settings;
     private final RewriteSchedule schedule;
-    private final AofFolders folders;
     private final AofStart start;
     private final AofRewrites rewrites;
     private final NodeThreads threads;
@@ -67,7 +65,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     /** The open files; null if there are none. Changed by one thread at a time, which follows the state. */
     private volatile @Nullable ActiveAof active;
-    /** Whether this process has loaded or written the files. The next start may load them even if they are off. */
+    /** Whether this process has opened the files. If they were turned off since, the configuration file may still enable them. */
     private volatile boolean opened;
     /** When the next attempt to open the files may begin. */
     private volatile long openNanos;
@@ -95,7 +93,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         schedule = new RewriteSchedule(settings, snapshots::slotsArrive, budget::latest, clock, log);
         history = replication.history();
         state = new AofState(history, settings, condition, gate);
-        folders = new AofFolders(disk, settings, log);
+        AofFolders folders = new AofFolders(disk, settings);
         rewrites = new AofRewrites(disk, budget, folders, snapshots, state, settings, schedule, this::soon, clock, log);
         start = new AofStart(disk, folders, persistence, replication, keyspace, settings, schedule, clock, log, this::open);
         openNanos = clock.nanos();
@@ -103,7 +101,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         history.onMore(this::streamed);
         history.forFiles().onAdvance(this::wake);
         snapshots.onEnd(this::wake);
-        persistence.saves().beside(() -> state.phase() == Phase.ON || state.phase() == Phase.ENDING, this::supersededBy);
         settings.onEnabled(this::enabledChanged);
         settings.onSync(state::progressed);
     }
@@ -143,20 +140,9 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     // ---- the start ----
 
-    /** Whether the directory has an append-only file. */
-    public boolean isStored() {
-        return folders.current().isStored();
-    }
-
-    /** Locks the files, and decides whether the node loads them or the RDB file. Call this before the other methods for the start. */
-    public void choose(ReplacedFiles copies) throws StartFailure {
-        start.choose(copies);
-        opened = start.isChosen();
-    }
-
-    /** Whether the node starts from these files, and not from the RDB file. */
-    public boolean isChosen() {
-        return start.isChosen();
+    /** Whether there are files that have to be loaded instead of the RDB file. */
+    public boolean hasFiles() {
+        return start.hasFiles();
     }
 
     /** Checks the files before they are loaded, or the RDB file if there are none. */
@@ -197,34 +183,15 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     @Override
     public boolean isObsolete() {
-        AofFolder folder = ownFolder();
-        return folder != null && folder.isObsolete();
+        ActiveAof now = active;
+        return now != null && now.folder().isObsolete();
     }
 
     @Override
     public void mark(boolean obsolete) throws IOException {
-        AofFolder folder = ownFolder();
-        if (folder != null) {
-            folder.mark(obsolete);
-        }
-    }
-
-    /** The files that the next start may load, even if they are off; null if there are none. */
-    private @Nullable AofFolder ownFolder() {
         ActiveAof now = active;
-        return now != null ? now.folder() : folders.locked();
-    }
-
-    /** The node has saved an RDB file whose data these files lack. */
-    private void supersededBy(Path rdb) {
-        AofFolder folder = folders.locked();
-        try {
-            // a copy under another name, or in another directory, is not the file that the next start compares
-            if (folder != null && folder.path().resolveSibling(settings.rdbName()).equals(rdb) && folder.order().namesThisRdb()) {
-                folder.order().rdbIsNewerThan(folder.storedParts());
-            }
-        } catch (IOException reason) {
-            log.warning("The append-only file cannot be marked as older than " + rdb + ": " + DiskReason.of(reason));
+        if (now != null) {
+            now.folder().mark(obsolete);
         }
     }
 
@@ -245,7 +212,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
      * @param stop called now and then; returns whether the node has to shut down
      */
     public void start(BooleanSupplier stop) throws StartFailure {
-        start.removeMark();
         if (!state.enabled() || active != null) {
             return;
         }
@@ -389,7 +355,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     /** Requests a rewrite. Returns whether it can begin at once. */
     public boolean requestRewrite() {
-        opened = true;
         schedule.request();
         boolean atOnce = !snapshots.running();
         beginSoon(this::look);
@@ -517,6 +482,5 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         if (last != null) {
             last.close();
         }
-        folders.close();
     }
 }

@@ -9,16 +9,14 @@ import org.jspecify.annotations.Nullable;
 /** A base file without incremental files. BGREWRITEAOF writes it while the append-only file is disabled. */
 final class LoneBase implements BaseFile.Outcome {
 
-    private final AofFolders folders;
     private final AofFolder folder;
     private final String baseSuffix;
     private final AofRewrite.Progress progress;
     private @Nullable AofManifest manifest;
 
     /** @param baseSuffix the ending of the base file's name */
-    LoneBase(AofFolders folders, String baseSuffix, AofRewrite.Progress progress) {
-        this.folders = folders;
-        folder = folders.current();
+    LoneBase(AofFolder folder, String baseSuffix, AofRewrite.Progress progress) {
+        this.folder = folder;
         this.baseSuffix = baseSuffix;
         this.progress = progress;
     }
@@ -26,7 +24,6 @@ final class LoneBase implements BaseFile.Outcome {
     @Override
     public Path begin() throws IOException {
         progress.begun();
-        folders.lock(folder);
         folder.read();
         folder.create();
         AofManifest next = folder.manifest().rewritten(folder.fileName(), baseSuffix, 0);

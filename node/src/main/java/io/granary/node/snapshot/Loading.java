@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Loads the data of a node: its file at the start, and the snapshots of its primary. */
@@ -84,7 +85,7 @@ public final class Loading implements ObsoleteFiles.Files {
         long bytes = 0;
         try {
             bytes = disk.size(file());
-            point = point();
+            point = point(bytes);
         } catch (IOException _) {
             // the attempt to load the file will show the reason
         }
@@ -92,29 +93,14 @@ public final class Loading implements ObsoleteFiles.Files {
                 point == null ? null : point.id());
     }
 
-    /** Whether there is a file that is not the one that this node has left. */
-    public boolean isReplaced() {
-        // earlier releases renew only the mark of a complete file
-        return hasFile() && own.contradicts(file(), 0) && !inspect().whole();
-    }
-
-    /** Whether {@link #isReplaced} can tell an operator's file from the node's own. */
-    public boolean hasOwnMark() {
-        return own.exists();
-    }
-
-    /** From now on the file counts as the node's own. */
-    public void markAsOwn() {
+    /** Hands the file to a keeper if it is not the one that this node has left. From then on it counts as the node's own. */
+    public void checkOrigin(Consumer<Path> keeper) {
         if (hasFile()) {
             noteCodec();
         }
-        try {
-            if (own.contradicts(file(), 0)) {
-                // the new mark is not synced, and a power failure must not bring back the old one
-                own.remove();
-            }
-        } catch (IOException failure) {
-            log.warning("Can't remove the mark beside the RDB file " + file() + ": " + DiskReason.of(failure));
+        // earlier releases renew only the mark of a complete file
+        if (hasFile() && own.contradicts(file(), 0) && !inspect().whole()) {
+            keeper.accept(file());
         }
         own.set(file(), 0);
     }
@@ -130,13 +116,15 @@ public final class Loading implements ObsoleteFiles.Files {
     }
 
     /** The replication ID and offset in the file; null if there are none. */
-    private @Nullable ReplicationPoint point() throws IOException {
-        return RdbHeader.read(disk, file()).point();
+    private @Nullable ReplicationPoint point(long bytes) throws IOException {
+        try (ReadableByteChannel source = disk.open(file())) {
+            return LoadedRdb.point(source, bytes);
+        }
     }
 
     @Override
     public boolean isObsolete() throws IOException {
-        return hasFile() && obsolete.isSet(disk.size(file()), point());
+        return hasFile() && obsolete.isSet(disk.size(file()), point(disk.size(file())));
     }
 
     @Override
@@ -144,7 +132,7 @@ public final class Loading implements ObsoleteFiles.Files {
         if (!asObsolete) {
             obsolete.remove();
         } else if (hasFile()) {
-            obsolete.set(disk.size(file()), point());
+            obsolete.set(disk.size(file()), point(disk.size(file())));
         }
     }
 
@@ -167,8 +155,7 @@ public final class Loading implements ObsoleteFiles.Files {
         }
     }
 
-    /** The path of the RDB file. */
-    public Path file() {
+    private Path file() {
         return Objects.requireNonNull(configuration.path("dbfilename"));
     }
 

@@ -23,7 +23,6 @@ final class RdbFile implements ChunkSink {
     private final Path target;
     private final Path temporary;
     private final OwnMark own;
-    private final DataLock lock;
     private final long syncBytes;
     private final NodeLog log;
     private final Consumer<Throwable> outcome;
@@ -37,13 +36,12 @@ final class RdbFile implements ChunkSink {
      * @param released called after {@code outcome}, when another snapshot may begin; the save has to be counted before that
      */
     RdbFile(
-            Disk disk, DiskBudget budget, Path target, OwnMark own, DataLock lock, boolean steady, NodeLog log,
-            Consumer<Throwable> outcome, Runnable released) {
+            Disk disk, DiskBudget budget, Path target, OwnMark own, boolean steady, NodeLog log, Consumer<Throwable> outcome,
+            Runnable released) {
         this.disk = disk;
         space = budget.claimForSave(target);
         this.target = target;
         this.own = own;
-        this.lock = lock;
         temporary = target.resolveSibling(LeftoverFiles.name(ProcessHandle.current().pid()));
         syncBytes = steady ? SYNC_BYTES : 0;
         this.log = log;
@@ -55,7 +53,6 @@ final class RdbFile implements ChunkSink {
     public void chunk(ByteBuf bytes) throws IOException {
         try {
             if (replacement == null) {
-                lock.acquire(target);
                 replacement = new Replacement(disk, temporary, target, syncBytes);
             }
             replacement.write(bytes.nioBuffer());

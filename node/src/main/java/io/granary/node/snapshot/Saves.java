@@ -1,14 +1,11 @@
 package io.granary.node.snapshot;
 
-import io.granary.node.config.BadValueException;
 import io.granary.node.config.BooleanSetting;
-import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.SavePoints;
 import io.granary.node.config.SavePoints.SavePoint;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
-import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.disk.Disk;
@@ -27,7 +24,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,7 +47,6 @@ public final class Saves {
     private final DiskBudget budget;
     private final FileMark mark;
     private final OwnMark own;
-    private final DataLock lock;
     private final Clock clock;
     private final NodeLog log;
     private final Configuration configuration;
@@ -62,9 +57,6 @@ public final class Saves {
     private final BooleanSetting stopsWrites;
     private final AtomicReference<SaveState> state;
     private Consumer<Boolean> refusal = _ -> { };
-    private BooleanSupplier aofHasAllData = () -> false;
-    private Consumer<Path> aofSuperseded = _ -> { };
-    private volatile boolean aofHadAllDataAtTheCut;
     /**
      * Whether a save has to begin soon. Set without the monitor: FLUSHALL sets it while it locks slots, and a thread that begins a
      * save holds the monitor and may be waiting for these slots.
@@ -101,14 +93,13 @@ public final class Saves {
      *     no replication log
      */
     public Saves(
-            Snapshots snapshots, Disk disk, DiskBudget budget, FileMark mark, OwnMark own, DataLock lock, Clock clock, NodeLog log,
+            Snapshots snapshots, Disk disk, DiskBudget budget, FileMark mark, OwnMark own, Clock clock, NodeLog log,
             Configuration configuration, LongSupplier changes, Supplier<ReplicationPoint> position) {
         this.snapshots = snapshots;
         this.disk = disk;
         this.budget = budget;
         this.mark = mark;
         this.own = own;
-        this.lock = lock;
         this.clock = clock;
         this.log = log;
         this.configuration = configuration;
@@ -121,43 +112,6 @@ public final class Saves {
         snapshots.onTurn(this::due);
         points.onChange(this::refuseOrAllow);
         stopsWrites.onChange(this::refuseOrAllow);
-        ChangeListener moved = this::targetChanged;
-        configuration.text("dir").onChange(moved);
-        configuration.text("dbfilename").onChange(moved);
-    }
-
-    /** Locks the file at the start. A node without save points locks it only at its first save, so such nodes can share a directory. */
-    public void lockFile() throws StartFailure {
-        try {
-            if (hasPoints()) {
-                lock.acquire(target());
-            } else if (disk.exists(target())) {
-                lock.requireFree(target());
-            }
-        } catch (DataLock.InUseException inUse) {
-            throw new StartFailure(DiskReason.of(inUse));
-        }
-    }
-
-    private void targetChanged() throws BadValueException {
-        try {
-            if (hasPoints()) {
-                lock.acquire(target());
-            }
-        } catch (DataLock.InUseException inUse) {
-            throw new BadValueException(DiskReason.of(inUse));
-        }
-    }
-
-    /**
-     * Connects the append-only file.
-     *
-     * @param hasAllData called at the moment that a save shows, with all slots locked
-     * @param superseded gets a new RDB file that is newer than the append-only file, before the save counts as complete
-     */
-    public void beside(BooleanSupplier hasAllData, Consumer<Path> superseded) {
-        aofHasAllData = hasAllData;
-        aofSuperseded = superseded;
     }
 
     /** The results of the saves so far. */
@@ -303,23 +257,18 @@ public final class Saves {
         cuts.incrementAndGet();
         changesAtTheCut = changes.getAsLong();
         flushesAtTheCut = flushes.get();
-        aofHadAllDataAtTheCut = aofHasAllData.getAsBoolean();
         pointAtTheCut = position.get();
         return pointAtTheCut;
     }
 
     private RdbFile file(RdbForm form, Consumer<Throwable> ended, Runnable released) {
-        Path target = target();
-        return new RdbFile(disk, budget, target, own, lock, steady.value(), log, failure -> {
+        return new RdbFile(disk, budget, target(), own, steady.value(), log, failure -> {
             // a cancelled save does not change the last result
             if (!(failure instanceof InterruptedException)) {
                 yielded = failure instanceof DiskBudget.Reserved;
                 abandoned = failure instanceof AbandonedSnapshotException;
             }
             if (failure == null) {
-                if (!aofHadAllDataAtTheCut) {
-                    aofSuperseded.accept(target);
-                }
                 cutsSaved = cuts.get();
                 snapshots.codecs().rdbFileHas(form.codec());
             }
@@ -381,12 +330,10 @@ public final class Saves {
         if (!hasPoints() && !disk.exists(target())) {
             return false;
         }
-        lock.acquire(target());
         own.remove();
         file.moveTo(target());
         snapshots.codecs().rdbFileHas(file.codec());
         own.set(target(), 0);
-        aofSuperseded.accept(target());
         scheduled.set(false);
         cutsSaved = cuts.incrementAndGet();
         flushesSaved = flushes.get();

@@ -82,11 +82,6 @@ public interface Disk {
     /** The length of the file in bytes. */
     long size(Path file) throws IOException;
 
-    /** When the file was last written, in Unix time. A disk that keeps no real files has to override this. */
-    default long modifiedMs(Path file) throws IOException {
-        return Files.getLastModifiedTime(file).toMillis();
-    }
-
     /** Makes the content of a file durable. */
     void sync(Path file) throws IOException;
 
