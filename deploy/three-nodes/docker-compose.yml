@@ -45,9 +45,6 @@ x-node: &node
     # Each acknowledged write is on disk, so two nodes resume after a power failure even if the third stays down.
     - --appendfsync
     - always
-    # Each acknowledged write is on two nodes.
-    - --min-replicas-to-write
-    - "1"
     # A failover repeats a popped job instead of losing it.
     - --pop-delivery
     - at-least-once

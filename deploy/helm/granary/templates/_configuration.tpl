@@ -19,10 +19,6 @@ appendonly yes
 {{- if eq .Values.shape "three-nodes" }}
 # Each acknowledged write is on disk, so it survives a power failure of all pods.
 appendfsync always
-{{- if gt (int (include "granary.replicasEach" .)) 1 }}
-# Each acknowledged write is on two pods.
-min-replicas-to-write 1
-{{- end }}
 # A failover repeats a popped job instead of losing it.
 pop-delivery at-least-once
 {{- end }}

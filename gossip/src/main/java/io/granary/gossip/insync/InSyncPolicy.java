@@ -6,6 +6,7 @@ import io.granary.gossip.Intact;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.VotersView;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  * <li>A replica joins when it has caught up and is intact. With {@code cluster-write-quorum zones}, only replicas in other zones join.
  * <li>A new member replaces an absent one, so a shard has as many members as it has had nodes at one time.
- * <li>An unresponsive replica is removed, down to the primary alone, unless {@code min-replicas-to-write} requires it.
+ * <li>An unresponsive replica is removed, down to the primary alone, unless {@code min-replicas-to-write} requires it. A shard of
+ *     three that has most of the voters keeps two nodes, because it cannot serve with one anyway.
  * <li>A replica on the primary's machine counts only while no replica elsewhere keeps up. Otherwise that machine would have a majority of
  *     the set, and its loss would stop the shard.
  * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica keeps up. Otherwise it could be the only
@@ -54,7 +56,7 @@ final class InSyncPolicy {
         online.stream().filter(node -> context.isCaughtUp(node) && !isCatchingUp(node)).forEach(set::add);
         set.removeIf(node -> !mayCount(node));
         Set<NodeId> members = members(formerMembers, set);
-        int minReplicas = context.minReplicas() > 0 || context.countsOtherZones() ? 1 : 0;
+        int minReplicas = context.minReplicas() > 0 || context.countsOtherZones() || (members.size() > 1 && needsVoteOfReplica()) ? 1 : 0;
         if (set.size() < minReplicas) {
             members.stream().filter(this::mayCount).forEach(set::add);
         }
@@ -72,6 +74,13 @@ final class InSyncPolicy {
         set.add(view.myself().id());
         members.addAll(set);
         return new Choice(members, set);
+    }
+
+    /** Whether the named voters have no majority without a replica of this shard. */
+    private boolean needsVoteOfReplica() {
+        VotersView voters = view.voters();
+        Set<NodeId> replicas = state.copies().keySet();
+        return voters.list().isNamed() && !voters.isMajority(node -> node.equals(view.myself().id()) || !replicas.contains(node));
     }
 
     /** Removes some replicas while another one confirms writes. They remain members. */

@@ -81,6 +81,17 @@ final class InSyncSetTest extends OnQuorumCluster {
     }
 
     @Test
+    void threeNodesThatAreTheVotersKeepTwoCopies() {
+        startThreeMembers();
+        third.kill(false);
+        awaitStored(2);
+        replica.replication().stuck(true);
+        simulation.run(NODE_TIMEOUT_MS / 4);
+
+        assertNoWrite();
+    }
+
+    @Test
     void aSecondRestartDoesNotHideALoss() {
         startThreeMembers();
         third.replication().save();

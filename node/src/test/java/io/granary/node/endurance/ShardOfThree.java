@@ -52,8 +52,8 @@ final class ShardOfThree implements AutoCloseable {
         this.replicas = replicas;
         directives = Stream.concat(Stream.of("--cluster-enabled", "yes", "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS),
                 "--cluster-promise", "on", "--appendonly", "yes", "--appendfsync", "always", "--save", "",
-                "--repl-diskless-sync-delay", "0", "--rdbcompression", "no", "--min-replicas-to-write", replicas > 1 ? "1" : "0"),
-                Stream.of(further)).toList();
+                "--repl-diskless-sync-delay", "0", "--rdbcompression", "no",
+                "--min-replicas-to-write", voters == Voters.OWNERS && replicas > 1 ? "1" : "0"), Stream.of(further)).toList();
         for (int i = 0; i < SEEDS; i++) {
             addMachine(i > replicas);
         }

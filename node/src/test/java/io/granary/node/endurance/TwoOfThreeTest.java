@@ -115,7 +115,7 @@ class TwoOfThreeTest {
     /** The files of an orderly shutdown count as intact. */
     @Simulated
     void aReplicaConfirmsNoWriteThatItsFinalSnapshotLacks() throws IOException, InterruptedException {
-        start(Shape.ONE_SHARD, "--appendonly", "no", "--save", "3600 1", "--min-replicas-to-write", "1");
+        start(Shape.ONE_SHARD, "--appendonly", "no", "--save", "3600 1");
         lose(third);
         replica.disk().syncMs(500);
         int index = Simulation.lines().size();
