@@ -3,6 +3,7 @@ package io.granary.node.client;
 import io.granary.node.system.Clock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplyGate {
 
     private final WriteLease lease;
+    private final BooleanSupplier hasNoSuccessor;
     private final List<ReplyQueue> queues = new CopyOnWriteArrayList<>();
     /**
      * The offset up to which the log is safe in the file; the next field is the same for replicas. The largest number means
@@ -35,8 +37,10 @@ public final class ReplyGate {
     /** Whether too few replicas can be reached for {@code cluster-write-quorum}. */
     private volatile boolean lacksReplicas;
 
-    public ReplyGate(WriteLease lease) {
+    /** @param hasNoSuccessor whether this node knows no replica that could replace it */
+    public ReplyGate(WriteLease lease, BooleanSupplier hasNoSuccessor) {
         this.lease = lease;
+        this.hasNoSuccessor = hasNoSuccessor;
         lease.onLoss(this::wake);
     }
 
@@ -173,14 +177,14 @@ public final class ReplyGate {
      * As {@link #verdict(int, long)}. A planned failover confirms only replies whose requests had arrived while the lease was valid.
      * Otherwise the successor may have been elected before, while this node was stalled, and have acknowledged other writes.
      *
-     * <p>A flush that cannot be confirmed succeeds if its wait for the lease times out, like a flush that arrives without a lease. An
-     * operator could not otherwise empty the last node of a cluster.
+     * <p>A flush that cannot be confirmed succeeds if its wait for the lease times out and no replica is left whose election would undo it.
+     * An operator could not otherwise empty the last node of a cluster.
      */
     Verdict verdict(WithheldReplies replies) {
         Verdict verdict = verdict(replies.term(), replies.offset(), replies.outlastTimeouts());
         if (verdict instanceof Verdict.Refuse && replies.confirmOnlyFlushes() && replies.term() == lease.term()
                 && !holdsLease(replies.term()) && isInFile(replies.offset())) {
-            return lease.abandoned() ? new Verdict.Send() : new Verdict.Wait();
+            return !lease.abandoned() ? new Verdict.Wait() : hasNoSuccessor.getAsBoolean() ? new Verdict.Send() : verdict;
         }
         return !replies.hadLease() && lease.isKept(replies.term()) ? new Verdict.Refuse(Unconfirmed.WITHOUT_LEASE) : verdict;
     }

@@ -279,9 +279,13 @@ final class Admission {
                         + " / RESET are allowed in this context");
     }
 
-    /** Without a majority, no replica can be excluded. Such a flush waits for the lease instead, and is admitted again. */
+    /**
+     * Without a majority, a replica that has left the shard cannot be excluded. Such a flush waits for the lease instead, and is admitted
+     * again.
+     */
     private boolean isFlushWithoutLease(ClientSession session, Unit unit) {
-        return !session.standalone() && isFlush(unit.command()) && !services.lease().holds(services.clock().nanos());
+        return !session.standalone() && isFlush(unit.command()) && !services.lease().holds(services.clock().nanos())
+                && services.hasNoSuccessor();
     }
 
     private @Nullable Verdict checkLease(ClientSession session, Unit unit) {

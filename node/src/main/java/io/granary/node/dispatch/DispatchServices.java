@@ -93,7 +93,7 @@ public final class DispatchServices {
         this.clock = clock;
         this.condition = condition;
         this.lease = new WriteLease(clock);
-        this.gate = new ReplyGate(lease);
+        this.gate = new ReplyGate(lease, this::hasNoSuccessor);
         this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered(), this::allowsStaleReads);
         this.pops = new PopDelivery(log, condition, configuration);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
@@ -277,6 +277,12 @@ public final class DispatchServices {
 
     boolean readsWhenDown() {
         return readsWhenDown.value();
+    }
+
+    /** Whether this node knows no replica that could replace it. */
+    boolean hasNoSuccessor() {
+        ClusterView view = view();
+        return view == null || view.replicasOf(view.myself().id()).isEmpty();
     }
 
     private boolean allowsStaleReads() {

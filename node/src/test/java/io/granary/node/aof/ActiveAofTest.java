@@ -36,7 +36,7 @@ class ActiveAofTest {
 
     private final FaultyDisk disk = new FaultyDisk();
     private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID), false);
-    private final ReplyGate gate = new ReplyGate(new WriteLease(Clock.SYSTEM));
+    private final ReplyGate gate = new ReplyGate(new WriteLease(Clock.SYSTEM), () -> true);
     private final NodeCondition condition = new NodeCondition();
     private AofState state;
     private ActiveAof aof;

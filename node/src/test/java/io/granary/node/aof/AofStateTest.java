@@ -37,7 +37,7 @@ class AofStateTest {
 
     private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID), false);
     private final WriteLease lease = new WriteLease(Clock.SYSTEM);
-    private final ReplyGate gate = new ReplyGate(lease);
+    private final ReplyGate gate = new ReplyGate(lease, () -> true);
     private final List<LogCopy> copies = new ArrayList<>();
     private AofState state;
     /** Writes nothing, because the test does not start it. */

@@ -52,14 +52,23 @@ class DismantlingTest extends WithOperator {
     }
 
     @Simulated
+    void anIsolatedPrimaryAcknowledgesNoFlushThatAFailoverWouldUndo() throws IOException {
+        requireRefusalInIsolation("FLUSHALL");
+    }
+
+    @Simulated
     void anIsolatedPrimaryAcknowledgesNoOtherWriteWithoutKeys() throws IOException {
+        requireRefusalInIsolation("FUNCTION", "FLUSH");
+    }
+
+    private void requireRefusalInIsolation(Object... command) throws IOException {
         try (Site site = formed(Setting.PROMISE, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             awaitQuorum(primary);
             site.servers().stream().filter(other -> other != primary).forEach(site::pause);
 
             for (int attempt = 0; attempt < 3; attempt++) {
-                assertThatThrownBy(() -> ask(primary, "FUNCTION", "FLUSH")).hasMessageMatching("(UNCONFIRMED|NOREPLICAS) .*");
+                assertThatThrownBy(() -> ask(primary, command)).hasMessageMatching("(UNCONFIRMED|NOREPLICAS) .*");
             }
         }
     }

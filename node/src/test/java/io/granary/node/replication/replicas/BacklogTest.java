@@ -51,7 +51,7 @@ class BacklogTest {
     @Test
     void theClientsOfWritesThatJustRanStillGetTheirReplies() {
         WriteLease lease = new WriteLease(clock);
-        ReplyGate gate = new ReplyGate(lease);
+        ReplyGate gate = new ReplyGate(lease, () -> true);
         history.onDropped(gate::dataReplaced);
         Backlog backlog = backlog(new ReplicaSettings(Configuration.of("--repl-backlog-ttl", "1"), () -> 0));
         backlog.prepare();
