@@ -295,7 +295,7 @@ final class Admission {
             return null;
         }
         if (lease.abandoned()) {
-            return needsNoLease(unit.command().flagBits()) ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
+            return needsNoLease(unit.command().flagBits()) && services.hasNoSuccessor() ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
         }
         return (writes ? lease.suspends(session) : lease.suspendsRead(session)) ? Verdict.Wait.FOR_RESUME : null;
     }
@@ -314,8 +314,8 @@ final class Admission {
     }
 
     /**
-     * Whether a write runs without the lease. Commands that remove all data do, because operators use them to take a cluster apart.
-     * Redis asks for no majority either if a command names no key.
+     * Whether a write runs without the lease if no replica could undo it. Commands that remove all data do, because operators use them to
+     * take a cluster apart. Redis asks for no majority either if a command names no key.
      */
     static boolean needsNoLease(long flagBits) {
         return (flagBits & WHOLE_WRITE) == WHOLE_WRITE;

@@ -61,6 +61,21 @@ class DismantlingTest extends WithOperator {
         requireRefusalInIsolation("FUNCTION", "FLUSH");
     }
 
+    /** The refused write has not run, so the primary has no unconfirmed write that would show it the absence of its replica. */
+    @Simulated
+    void anIsolatedPrimaryThatRefusesWritesRefusesFlushesToo() throws IOException {
+        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+            SimulatedServer primary = site.shards().getFirst().getFirst();
+            awaitQuorum(primary);
+            site.servers().stream().filter(other -> other != primary).forEach(site::pause);
+            Pause.ms(400);
+
+            assertThatThrownBy(() -> ask(primary, "SET", Clients.tag(0), "value")).hasMessageStartingWith("CLUSTERDOWN");
+            assertThatThrownBy(() -> ask(primary, "FLUSHALL")).hasMessageMatching("(CLUSTERDOWN|NOREPLICAS) .*");
+            assertThatThrownBy(() -> ask(primary, "FUNCTION", "FLUSH")).hasMessageMatching("(CLUSTERDOWN|NOREPLICAS) .*");
+        }
+    }
+
     private void requireRefusalInIsolation(Object... command) throws IOException {
         try (Site site = formed(Setting.PROMISE, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
@@ -68,7 +83,7 @@ class DismantlingTest extends WithOperator {
             site.servers().stream().filter(other -> other != primary).forEach(site::pause);
 
             for (int attempt = 0; attempt < 3; attempt++) {
-                assertThatThrownBy(() -> ask(primary, command)).hasMessageMatching("(UNCONFIRMED|NOREPLICAS) .*");
+                assertThatThrownBy(() -> ask(primary, command)).hasMessageMatching("(UNCONFIRMED|NOREPLICAS|CLUSTERDOWN) .*");
             }
         }
     }
