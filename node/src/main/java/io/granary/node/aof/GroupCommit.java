@@ -42,7 +42,8 @@ final class GroupCommit {
     /** The fsync has ended, and its clients get their replies. */
     void end(long count, long nanos) {
         latestNanos = nanos + Math.min(REST_NANOS_MAX, (nanos - begunNanos) / 2);
-        goal = count + served;
+        // a single client begins the next fsync by itself, so the thread needs no timer
+        goal = count == covered && served == 1 ? count : count + served;
     }
 
     /** How long the next fsync still waits for clients at most; 0 if it has to begin now. */

@@ -31,6 +31,12 @@ final class LogWriter implements AutoCloseable {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
+    /**
+     * Unless each write is synced, the thread pauses for so long after a write. Otherwise each round of a primary would wake it on the
+     * replica. Whoever waits for the file ends the pause.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     private final ReplicationLog log;
     private final AofSettings settings;
     private final Clock clock;
@@ -250,6 +256,10 @@ final class LogWriter implements AutoCloseable {
 
     /** Called by an event loop whose clients wait until their changes are in the file. */
     void hurry() {
+        LogCopy now = current;
+        if (now != null && next == null && now.behind() == 0) {
+            return;
+        }
         boolean done = false;
         if (settings.sync() == Sync.ALWAYS) {
             done = gatheringNanos() > 0;
@@ -298,6 +308,8 @@ final class LogWriter implements AutoCloseable {
             LogCopy now = current;
             if (!workInTurn(now)) {
                 rest(now);
+            } else if (settings.sync() != Sync.ALWAYS && !closing) {
+                LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
     }

@@ -23,7 +23,7 @@ public final class BatchedDeletes implements RemovalLog {
     @Override
     public void visit(SlotStore store, long record) {
         if (log.active()) {
-            ImplicitDeletes.describe(store, record, lazily.value(), effects);
+            ImplicitDeletes.describe(store, record, lazily.value(), effects, log);
             if (!log.gather(effects, batch)) {
                 flush();
                 log.append(effects);

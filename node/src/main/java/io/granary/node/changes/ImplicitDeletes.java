@@ -32,16 +32,19 @@ public final class ImplicitDeletes implements StoreVisitor {
     public void visit(SlotStore store, long record) {
         count.increment();
         if (log.active()) {
-            describe(store, record, lazily.value(), effects);
+            describe(store, record, lazily.value(), effects, log);
             log.append(effects);
             effects.clear();
         }
     }
 
-    /** Adds the deletion of a record to a unit. */
-    static void describe(SlotStore store, long record, boolean lazily, Effects unit) {
+    /** Makes an empty unit the deletion of a record, for a log. */
+    static void describe(SlotStore store, long record, boolean lazily, Effects unit, UnitLog log) {
         // A snapshot of the slot for a move must contain the key before the move hears of its removal.
         store.keepWithoutValue(record);
         unit.deletion(store.database(), lazily, store.memory(), store.keyOffset(record), store.keyLength(record)).slot(store.slot());
+        if (log.tracksChanges()) {
+            unit.changesOnly(store.hash(record));
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.granary.node.changes;
 
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.KeyHashes;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -101,8 +102,18 @@ public final class Propagation implements UnitLog {
     }
 
     @Override
+    public boolean tracksChanges() {
+        return history.tracksChanges();
+    }
+
+    @Override
     public long endOf(int slot) {
         return history.endOf(slot);
+    }
+
+    @Override
+    public long endOf(int slot, KeyHashes keys) {
+        return history.endOf(slot, keys);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.granary.node.changes;
 
 import io.granary.resp.Segments;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.KeyHashes;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,8 @@ public final class UnitBatch implements AutoCloseable {
     private static final int BYTES_MAX = 16 * 1024;
 
     private final int[] slots;
+    private final boolean[] knownKeys;
+    private final KeyHashes keys = new KeyHashes();
     private final Effects.Sink sink = this::copy;
     /** The latest unit, which knows how to select a database. */
     private @Nullable Effects latest;
@@ -29,10 +32,11 @@ public final class UnitBatch implements AutoCloseable {
     /** @param unitsMax the most units of a batch */
     public UnitBatch(int unitsMax) {
         slots = new int[unitsMax];
+        knownKeys = new boolean[unitsMax];
     }
 
     /**
-     * Adds a unit, unless it is too large.
+     * Adds a unit of one slot, unless it is too large.
      *
      * @param selected the database that is probably selected where the batch will be appended
      * @param clustered whether the unit comes from a keyspace in cluster mode
@@ -58,6 +62,7 @@ public final class UnitBatch implements AutoCloseable {
         }
         databaseBehind = behind;
         latest = unit;
+        knownKeys[count] = unit.hasKnownKeys() && keys.addAll(unit.keys());
         slots[count++] = unit.slot();
         return true;
     }
@@ -79,6 +84,15 @@ public final class UnitBatch implements AutoCloseable {
         return slots[unit];
     }
 
+    /** Whether a unit changes no other keys than {@link #keys}. */
+    public boolean hasKnownKeys(int unit) {
+        return knownKeys[unit];
+    }
+
+    public KeyHashes keys() {
+        return keys;
+    }
+
     /**
      * Writes all units in the format of the replication stream.
      *
@@ -96,6 +110,7 @@ public final class UnitBatch implements AutoCloseable {
     public void clear() {
         length = 0;
         count = 0;
+        keys.clear();
     }
 
     @Override

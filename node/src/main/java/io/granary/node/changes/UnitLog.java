@@ -2,6 +2,7 @@ package io.granary.node.changes;
 
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.KeyHashes;
 
 /**
  * The log of the changes that this node's own commands make. It contains the changes of each slot in their order.
@@ -51,12 +52,22 @@ public interface UnitLog {
         // A log without replicas takes everything.
     }
 
+    /** Whether replies may wait for the log. Only then are {@link #endOf} and the {@linkplain Effects#keys keys of units} of use. */
+    default boolean tracksChanges() {
+        return false;
+    }
+
     /**
-     * The offset that the append-only file has to contain before a client may learn what is in a slot. The number 0 and negative
-     * ones stand for all slots. Returns 0 if there is no such file.
+     * The offset up to which the log has to be safe before a client may learn what is in a slot. Negative numbers stand for all slots.
+     * Returns 0 if no reply waits for the log.
      */
     default long endOf(int slot) {
         return 0;
+    }
+
+    /** As {@link #endOf(int)}, for some keys of a slot. */
+    default long endOf(int slot, KeyHashes keys) {
+        return endOf(slot);
     }
 
     /**

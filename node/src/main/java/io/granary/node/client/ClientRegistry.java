@@ -189,7 +189,7 @@ public final class ClientRegistry {
             if (session.output().isRead()) {
                 session.active();
             } else if (session.profile().lastActiveMs() < sinceMs && !session.profile().monitor() && !session.subscribed()
-                    && !session.suspension().suspended() && session.follower() == null && !session.ofPrimary()) {
+                    && session.suspension().isIdle() && session.follower() == null && !session.ofPrimary()) {
                 log.verbose("Closing idle client");
                 session.close();
             }

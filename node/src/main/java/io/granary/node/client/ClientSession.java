@@ -39,6 +39,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private final ReplyBatch answers;
     private final LoopBuffers buffers;
     private final Suspension suspension;
+    private final WithheldQueue withheld;
     private final ClientSums.Contribution contribution;
     private final UnfinishedRequest unfinished = new UnfinishedRequest();
     private final Pushes pushes = new Pushes(this);
@@ -63,6 +64,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         this.answers = runner.answers();
         this.buffers = buffers;
         suspension = new Suspension(this, answers, buffers.writer());
+        withheld = new WithheldQueue(this, answers);
         contribution = registry.newContribution(this);
     }
 
@@ -282,13 +284,12 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return closing && !closeAfterReply || !context().channel().isActive();
     }
 
-    /** Sends or refuses withheld replies. Returns false if they have to wait longer. On the session's event loop. */
-    public boolean releaseReplies() {
+    /** Sends or refuses the withheld replies that need not wait any longer. On the session's event loop. */
+    void releaseReplies() {
         try {
-            return suspension.settle();
+            withheld.release();
         } catch (RuntimeException | Error fault) {
             fail(fault);
-            return true;
         }
     }
 
@@ -403,6 +404,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return suspension;
     }
 
+    /** The replies that wait for a confirmation. On the session's event loop. */
+    WithheldQueue withheld() {
+        return withheld;
+    }
+
     /** The replies that the event loop is writing for this client. On the session's event loop. */
     public ReplyBatch answers() {
         return answers;
@@ -496,7 +502,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     /** Memory that the requests and replies of this client hold, in bytes. */
     long bufferBytes() {
-        return inputCapacity() + outputBytes() + transaction().bytes() + suspension.withheldBytes();
+        return inputCapacity() + outputBytes() + transaction().bytes() + withheld.countedBytes();
     }
 
     /** The replies that the client has not read yet. They exist as long as {@link #context}. */

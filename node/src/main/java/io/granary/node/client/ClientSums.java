@@ -171,7 +171,7 @@ public final class ClientSums {
             int now = (waiting == null ? 0 : waiting.isTimed() ? BLOCKED | TIMED : BLOCKED) | (session.subscribed() ? SUBSCRIBED : 0)
                     | (keys > 0 ? WATCHING : 0) | (replica ? REPLICA : 0);
             long bytes = replica ? 0
-                    : session.inputCapacity() + session.transaction().bytes() + inMemory(session.suspension().withheldBytes());
+                    : session.inputCapacity() + session.transaction().bytes() + inMemory(session.withheld().countedBytes());
             if (now != states || keys != watched || bytes != requestBytes) {
                 input.note(session.inputBytes());
                 change(now, keys, bytes, replyBytes);

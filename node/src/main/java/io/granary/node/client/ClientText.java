@@ -80,7 +80,7 @@ public final class ClientText {
         if (p.queued() >= 0) {
             flags.append('x');
         }
-        if (session.suspension().suspended() && !session.suspension().isYielding()) {
+        if (!session.suspension().isIdle() && !session.suspension().isYielding()) {
             flags.append('b');
         }
         KeyTracking tracking = session.tracking();

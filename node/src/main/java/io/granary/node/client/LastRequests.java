@@ -55,7 +55,7 @@ final class LastRequests {
             abandonedWait = true;
             return true;
         }
-        return !suspension.suspended();
+        return suspension.isIdle();
     }
 
     /** Whether requests run although the connection is gone. */
@@ -72,7 +72,7 @@ final class LastRequests {
     /** Whether the client has sent no request that waits, and has taken all replies. */
     boolean none() {
         return !session.closing() && session.plain() && !session.profile().secured() && session.input().isEmpty()
-                && !session.suspension().suspended() && session.outputBytes() == 0;
+                && session.suspension().isIdle() && session.outputBytes() == 0;
     }
 
     /** The client has closed its side of the connection. */
@@ -123,7 +123,7 @@ final class LastRequests {
 
     /** Closes the connection of a client that has closed its side, if all its requests have run. */
     void closeIfDrained() {
-        if (stage == Stage.HALF_CLOSED && !session.closing() && !session.suspension().suspended()
+        if (stage == Stage.HALF_CLOSED && !session.closing() && session.suspension().isIdle()
                 && (session.input().isEmpty() || session.replies().takesReplies())) {
             session.closeAfterReply();
             session.flush();

@@ -2,13 +2,15 @@ package io.granary.node.client;
 
 import io.granary.resp.ReplyWriter;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
  * Sends a client messages that are not replies. The sender does not wait for the client's socket. Messages wait on the heap for
- * the client's event loop. Their size is limited: a client that does not read is disconnected.
+ * the client's event loop. Their size is limited: a client that does not read is disconnected. No message overtakes a
+ * withheld reply.
  */
 public final class Pushes {
 
@@ -57,8 +59,12 @@ public final class Pushes {
             return;
         }
         ChannelHandlerContext context = session.context();
-        if (!context.channel().isWritable()) {
+        if (!context.channel().isWritable() || session.withheld().bytes() > ClientSession.PENDING_REPLY_BYTES_MAX) {
             tooSlow();
+            return;
+        }
+        if (!session.withheld().isEmpty()) {
+            session.withheld().add(Unpooled.wrappedBuffer(bytes));
             return;
         }
         session.active();
@@ -78,9 +84,13 @@ public final class Pushes {
         if (session.closing()) {
             return false;
         }
-        session.countSent(message.readableBytes());
-        session.output().write(message, last);
-        unflushedBytes += message.readableBytes();
+        if (session.withheld().isEmpty()) {
+            session.countSent(message.readableBytes());
+            session.output().write(message, last);
+            unflushedBytes += message.readableBytes();
+        } else {
+            session.withheld().add(message);
+        }
         boolean first = !unflushed;
         unflushed = true;
         return first;
@@ -113,7 +123,7 @@ public final class Pushes {
             session.contribution().countState();
             session.context().flush();
             session.contribution().countOutput();
-            session.replies().closeIfOverLimit(0, false);
+            session.replies().closeIfOverLimit(session.withheld().bytes(), false);
             session.replies().checkSockets(unflushedBytes);
             unflushedBytes = 0;
         }

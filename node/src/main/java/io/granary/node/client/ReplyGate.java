@@ -117,12 +117,7 @@ public final class ReplyGate {
         return readsWait;
     }
 
-    /** Decides on withheld replies that wait only for the file. While the file cannot be written, reads are served as before. */
-    Verdict verdictOnReads(int term, long offset) {
-        return isSettledForReads(term, offset) ? new Verdict.Send() : new Verdict.Wait();
-    }
-
-    /** As {@link #isSettled}, for replies that wait only for the file. */
+    /** As {@link #isSettled}, for replies that wait only for the file. While the file cannot be written, reads are served as before. */
     boolean isSettledForReads(int term, long offset) {
         return !readsWait || isInFile(offset) || lease.isReplaced(term);
     }
@@ -181,12 +176,25 @@ public final class ReplyGate {
      * An operator could not otherwise empty the last node of a cluster.
      */
     Verdict verdict(WithheldReplies replies) {
+        if (!replies.needConfirmation()) {
+            return !replies.needVerdict() || isSettledForReads(replies.term(), replies.offset()) ? new Verdict.Send() : new Verdict.Wait();
+        }
         Verdict verdict = verdict(replies.term(), replies.offset(), replies.outlastTimeouts());
         if (verdict instanceof Verdict.Refuse && replies.confirmOnlyFlushes() && replies.term() == lease.term()
                 && !holdsLease(replies.term()) && isInFile(replies.offset())) {
             return !lease.abandoned() ? new Verdict.Wait() : hasNoSuccessor.getAsBoolean() ? new Verdict.Send() : verdict;
         }
         return !replies.hadLease() && lease.isKept(replies.term()) ? new Verdict.Refuse(Unconfirmed.WITHOUT_LEASE) : verdict;
+    }
+
+    /** The offset up to which the log must be safe before the replies can be sent; 0 if the file alone may release them. */
+    long neededOffset(WithheldReplies replies) {
+        return replies.needConfirmation() && replies.term() == lease.term() ? replies.offset() : 0;
+    }
+
+    /** Whether replies that need the log up to an offset may be sent or refused now. */
+    boolean mayDecide(long offset) {
+        return isSafe(offset) || lacksReplicas || fileFailure != null;
     }
 
     /** Lets the client wait for the lease, in whose term its requests have run; false if replies do not need it any more. */
@@ -207,8 +215,9 @@ public final class ReplyGate {
      */
     void waiting() {
         lease.wake();
-        onWaiting.run();
+        // in this order: the replicas work while the file is written, and one fsync also covers the question to them
         onWaitingForReplicas.run();
+        onWaiting.run();
     }
 
     /** Whether any reply waits for the log. A client that is gone still counts in the first call. From any thread. */
@@ -251,7 +260,7 @@ public final class ReplyGate {
         inFile = offset;
         endOfFile = end;
         readsWait = forReads;
-        wake();
+        wakeIfDue();
     }
 
     /** Other data have replaced those of this node, and the log begins anew. The locks of all slots are held. */
@@ -262,7 +271,7 @@ public final class ReplyGate {
     /** Enough replicas have the log up to this offset; the largest number if none need have it. */
     public void atReplicas(long offset) {
         atReplicas = offset;
-        wake();
+        wakeIfDue();
     }
 
     /** Sets whether the required replicas cannot be reached. Replies that wait for them then become an error. */
@@ -278,6 +287,12 @@ public final class ReplyGate {
     public void fileFailure(@Nullable String reason) {
         fileFailure = reason == null ? null : Unconfirmed.unwritten(reason);
         wake();
+    }
+
+    private void wakeIfDue() {
+        for (ReplyQueue queue : queues) {
+            queue.wakeIfDue();
+        }
     }
 
     private void wake() {

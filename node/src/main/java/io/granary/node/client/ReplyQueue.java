@@ -1,29 +1,34 @@
 package io.granary.node.client;
 
 import io.netty.channel.EventLoop;
-import java.util.ArrayDeque;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of one event loop whose replies wait until the replication log is safe. They are released in the order in which
- * their commands ran, so no client waits for a later change than the last one before its command. Replies that need only the file have a
- * queue of their own, because the others may also need replicas. So do replies that outlast timeouts, which would delay the errors
- * of the others.
+ * The clients of one event loop whose next replies wait until the replication log is safe. They are released in the order of their
+ * offsets, so no reply waits for a later change than the last one that it shows. Replies that need only the file have a queue of their own,
+ * because the others may also need replicas. So do replies that outlast timeouts, which would delay the errors of the others.
  */
 public final class ReplyQueue {
 
+    /** While the clients of an event loop have more withheld batches, each of them waits for its replies. A batch is on the heap. */
+    private static final int BATCHES_MAX = 4096;
+
     private final ReplyGate gate;
     /** Only the event loop uses the queues. */
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
-    private final ArrayDeque<Waiting> readers = new ArrayDeque<>();
-    private final ArrayDeque<Waiting> outlasting = new ArrayDeque<>();
+    private final Queue<WithheldReplies> waiting = new PriorityQueue<>(ReplyQueue::compare);
+    private final Queue<WithheldReplies> readers = new PriorityQueue<>(ReplyQueue::compare);
+    private final Queue<WithheldReplies> outlasting = new PriorityQueue<>(ReplyQueue::compare);
     private final Runnable release = this::release;
     private final Runnable ask = this::ask;
     private volatile @Nullable EventLoop loop;
-    private volatile boolean any;
+    /** Nothing can be sent before the log is safe up to here; the largest number if no reply waits. Only the event loop writes it. */
+    private volatile long lowestOffset = Long.MAX_VALUE;
     /** Only the event loop writes it. */
     private volatile long waits;
+    private int batches;
     private final AtomicBoolean woken = new AtomicBoolean();
     /**
      * Whether a task is scheduled that tells the gate of waiting replies. It runs after the event loop has served all clients
@@ -31,30 +36,53 @@ public final class ReplyQueue {
      */
     private boolean asks;
 
-    private record Waiting(ClientSession session, int term, long offset) {}
-
     ReplyQueue(ReplyGate gate) {
         this.gate = gate;
     }
 
-    /** Adds a client whose replies wait until the log is safe. On the client's event loop. */
-    void add(ClientSession session, WithheldReplies replies) {
-        int term = replies.term();
-        long offset = replies.offset();
-        boolean confirms = replies.needConfirmation();
-        EventLoop own = session.channel().eventLoop();
-        loop = own;
-        (!confirms ? readers : replies.outlastTimeouts() ? outlasting : waiting).add(new Waiting(session, term, offset));
-        any = true;
-        waits = waits + (confirms ? 1 : 0);
+    private static int compare(WithheldReplies one, WithheldReplies other) {
+        return one.term() != other.term() ? Integer.compare(one.term(), other.term()) : Long.compare(one.offset(), other.offset());
+    }
+
+    /** Adds the first withheld replies of a client, unless they are here already. On the client's event loop. */
+    void add(WithheldReplies replies) {
+        if (!replies.queued) {
+            replies.queued = true;
+            (!replies.needConfirmation() ? readers : replies.outlastTimeouts() ? outlasting : waiting).add(replies);
+            waits = waits + (replies.needConfirmation() ? 1 : 0);
+        }
+        EventLoop own = replies.session().channel().eventLoop();
+        if (loop != own) {
+            loop = own;
+        }
+        lowestOffset = Math.min(lowestOffset, gate.neededOffset(replies));
+        hurry(own);
+        if (isSettled(replies)) {
+            // The log became safe just now, before the gate could see this client in the queue.
+            wake();
+        }
+    }
+
+    /** Makes the log safe up to its end soon, because replies wait for that. On the event loop. */
+    void hurry(EventLoop own) {
         if (!asks) {
             asks = true;
             own.execute(ask);
         }
-        if (confirms ? gate.isSettled(term, offset) : gate.isSettledForReads(term, offset)) {
-            // The log became safe just now, before the gate could see this client in the queue.
-            wake();
-        }
+    }
+
+    private void ask() {
+        asks = false;
+        gate.waiting();
+    }
+
+    /** Counts the withheld batches of all clients of the event loop, including those that are not first. */
+    void countBatches(int change) {
+        batches += change;
+    }
+
+    boolean isCrowded() {
+        return batches > BATCHES_MAX;
     }
 
     /** How often a client has begun to wait here for a confirmed reply. From any thread. */
@@ -64,18 +92,20 @@ public final class ReplyQueue {
 
     /** From any thread. */
     boolean isEmpty() {
-        return !any;
+        return lowestOffset == Long.MAX_VALUE;
     }
 
-    private void ask() {
-        asks = false;
-        gate.waiting();
+    /** As {@link #wake}, unless all replies still wait for the other one of file and replicas. From any thread. */
+    void wakeIfDue() {
+        if (gate.mayDecide(lowestOffset)) {
+            wake();
+        }
     }
 
-    /** The log is safe up to a higher offset, or cannot become safe at present. From any thread. */
+    /** Lets the event loop check the first replies of each queue. From any thread. */
     void wake() {
         EventLoop waking = loop;
-        if (any && waking != null && woken.compareAndSet(false, true) && !waking.isShuttingDown()) {
+        if (!isEmpty() && waking != null && woken.compareAndSet(false, true) && !waking.isShuttingDown()) {
             waking.execute(release);
         }
     }
@@ -85,25 +115,31 @@ public final class ReplyQueue {
         release(readers);
         release(waiting);
         release(outlasting);
-        any = !waiting.isEmpty() || !readers.isEmpty() || !outlasting.isEmpty();
+        lowestOffset = Math.min(firstOffset(readers), Math.min(firstOffset(waiting), firstOffset(outlasting)));
     }
 
-    private void release(ArrayDeque<Waiting> queue) {
-        for (Waiting first = queue.peek(); first != null; first = queue.peek()) {
-            boolean released = first.session().releaseReplies();
-            if (!released && awaitsLog(queue, first)) {
-                break;
+    private long firstOffset(Queue<WithheldReplies> queue) {
+        return queue.isEmpty() ? Long.MAX_VALUE : gate.neededOffset(queue.element());
+    }
+
+    private void release(Queue<WithheldReplies> queue) {
+        for (WithheldReplies first = queue.peek(); first != null; first = queue.peek()) {
+            // otherwise the client is gone, or the end of a wait for the lease has released them
+            boolean withheld = first.session().withheld().beginsWith(first);
+            if (withheld && !isSettled(first) && gate.verdict(first) instanceof ReplyGate.Verdict.Wait) {
+                return;
             }
             queue.remove();
-            if (!released) {
-                // The lease has expired meanwhile, or a further reply needs more.
-                first.session().suspension().await();
+            first.queued = false;
+            if (withheld) {
+                first.session().releaseReplies();
             }
         }
     }
 
-    private boolean awaitsLog(ArrayDeque<Waiting> queue, Waiting client) {
-        return !(queue == readers ? gate.isSettledForReads(client.term(), client.offset())
-                : queue == outlasting ? gate.isSafe(client.offset()) : gate.isSettled(client.term(), client.offset()));
+    /** Whether the replies no longer wait for the log. They may still wait for the lease. */
+    private boolean isSettled(WithheldReplies replies) {
+        return !replies.needConfirmation() ? gate.isSettledForReads(replies.term(), replies.offset())
+                : replies.outlastTimeouts() ? gate.isSafe(replies.offset()) : gate.isSettled(replies.term(), replies.offset());
     }
 }

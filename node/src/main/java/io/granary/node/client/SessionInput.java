@@ -183,9 +183,9 @@ final class SessionInput {
                 && (session.standalone() || session.transaction().open() || (last != null && last.is(CommandFlag.POP)));
     }
 
-    /** A client that is still sending a request gets the reason. */
+    /** A client that is still sending a request gets the reason, unless it would take that for the reply to an earlier one. */
     private void evict() {
-        if (!waiting.isEmpty() && session.mayRun()) {
+        if (!waiting.isEmpty() && session.mayRun() && !session.suspension().withholds()) {
             session.endWith('-' + Errors.BEYOND_LIMIT.text() + "\r\n");
         } else {
             session.close();

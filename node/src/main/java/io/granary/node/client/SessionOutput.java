@@ -88,16 +88,12 @@ final class SessionOutput {
         }
     }
 
-    /** The event loop's reply buffer must be empty. */
-    void send(WithheldReplies replies) {
-        if (replies.head().length > 0) {
-            buffers.writer().raw(replies.head());
-            send(buffers.replies(), false);
-            buffers.replies().reuse();
-        }
-        if (replies.sendChunks(toChannel)) {
-            context.flush();
-        }
+    /** Sends the content of the event loop's reply buffer, followed by the chunks of replies that were withheld. */
+    void send(ReplyBuffer replies, WithheldReplies withheld) {
+        replies.drain(toChannelCopied);
+        replies.reuse();
+        withheld.sendChunks(toChannel);
+        context.flush();
     }
 
     /** Keeps the socket from taking megabytes that it cannot send. They count in a container, too. Bytes on their way stay unlimited. */

@@ -34,8 +34,9 @@ public final class SessionReplies {
             replies.rewind(0);
         }
         long size = replies.size();
-        if (size > 0 && (suspension.withholds() || session.answers().mustWait())) {
-            suspension.withhold(replies);
+        boolean needVerdict = size > 0 && session.answers().mustWait();
+        if (needVerdict || (size > 0 && suspension.withholds())) {
+            session.withheld().add(replies, needVerdict);
             pops.withheld();
             session.contribution().countState();
             session.answers().clear();
@@ -71,15 +72,36 @@ public final class SessionReplies {
         session.abort();
     }
 
-    /** Sends replies that were withheld. The event loop's reply buffer must be empty. */
-    void send(WithheldReplies replies) {
-        long bytes = replies.bytes();
+    /** Collects replies that were withheld in the event loop's reply buffer, so that those of many batches leave together. */
+    void stage(WithheldReplies replies) {
+        buffers.writer().raw(replies.head());
+        if (replies.haveChunks()) {
+            long bytes = buffers.replies().size() + replies.bytes() - replies.head().length;
+            count(bytes);
+            output.send(buffers.replies(), replies);
+            sent(bytes);
+        }
+    }
+
+    /** Sends the collected replies. */
+    void sendStaged() {
+        ReplyBuffer replies = buffers.replies();
+        long bytes = replies.size();
+        if (bytes > 0) {
+            count(bytes);
+            output.send(replies, false);
+            replies.reuse();
+            sent(bytes);
+        }
+        if (session.withheld().isEmpty()) {
+            session.popReplies().sent();
+        }
+    }
+
+    private void count(long releasedBytes) {
         session.active();
         session.contribution().countState();
-        session.countSent(bytes);
-        output.send(replies);
-        sent(bytes);
-        session.popReplies().sent();
+        session.countSent(releasedBytes);
     }
 
     /** A client that is {@link #draining} may still send requests, because some clients read only after a whole pipeline. */
@@ -100,8 +122,13 @@ public final class SessionReplies {
         }
     }
 
-    /** Lets further requests wait until the socket has taken the replies so far. */
-    public void awaitSocket() {
+    /** Lets further requests wait until the replies so far are released, or else until the socket has taken them. */
+    public void drain() {
+        session.withheld().drain();
+        awaitSocket();
+    }
+
+    private void awaitSocket() {
         if (!draining && output.waitingBytes() > 0) {
             draining = true;
             output.whenSent(() -> session.onLoop(() -> {

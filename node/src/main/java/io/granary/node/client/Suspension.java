@@ -2,20 +2,18 @@ package io.granary.node.client;
 
 import io.granary.node.process.MemoryClaim;
 import io.granary.node.process.MemoryClaims;
-import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Progress;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.EnumSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons why further requests of one client wait: the client is paused, its command is answered later, or replies to its
- * writes are withheld. The requests continue when no reason is left. Only the event loop of the connection uses this class,
+ * The reasons why further requests of one client wait: the client is paused, its command is answered later, or too many replies
+ * to it are withheld. The requests continue when no reason is left. Only the event loop of the connection uses this class,
  * except where a method says otherwise.
  */
 public final class Suspension {
@@ -31,7 +29,6 @@ public final class Suspension {
     private final ReplyWriter writer;
     private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
     private volatile @Nullable BlockedClient blocked;
-    private volatile @Nullable WithheldReplies withheld;
     private @Nullable Preparation preparation;
     private @Nullable Progress progress;
     /** The claim that has just ended, while the client's request tries again. */
@@ -48,7 +45,7 @@ public final class Suspension {
         MEMORY,
         /** A command is answered later. */
         BLOCKED,
-        /** Replies are withheld, and the later ones have to wait for them. */
+        /** The {@link WithheldQueue} takes no further replies. */
         WITHHELD,
         /** The client continues at another node. This reason never ends. */
         RELOCATION
@@ -65,8 +62,13 @@ public final class Suspension {
         return !reasons.isEmpty();
     }
 
+    /** Whether neither requests nor replies wait. */
+    boolean isIdle() {
+        return reasons.isEmpty() && !withholds();
+    }
+
     boolean isOnlyBlocked() {
-        return reasons.size() == 1 && reasons.contains(Reason.BLOCKED);
+        return reasons.size() == 1 && reasons.contains(Reason.BLOCKED) && !withholds();
     }
 
     /** Whether requests wait only until the event loop has served its other clients, for the throttle of writes, or for memory. */
@@ -76,7 +78,7 @@ public final class Suspension {
 
     /** Whether the client has sent a command that is answered later, or replies to it are withheld. */
     boolean awaitsReply() {
-        return blocked != null || withheld != null;
+        return blocked != null || withholds();
     }
 
     /** The connection is closed. */
@@ -84,11 +86,7 @@ public final class Suspension {
         if (blocked != null) {
             blocked.gone();
         }
-        if (withheld != null) {
-            withheld.release();
-            withheld = null;
-            reasons.remove(Reason.WITHHELD);
-        }
+        session.withheld().clear();
     }
 
     // ---- pauses ----
@@ -109,7 +107,7 @@ public final class Suspension {
             reasons.remove(Reason.TURN);
             reasons.remove(Reason.LOCK);
             reasons.remove(Reason.PAUSE);
-            if (blocked == null && withheld == null) {
+            if (blocked == null) {
                 resume();
             }
         });
@@ -294,7 +292,7 @@ public final class Suspension {
     boolean withdraw() {
         BlockedClient waiting = blocked;
         if (waiting == null) {
-            return withheld == null;
+            return !withholds();
         }
         byte[] request = waiting.command().withdraw();
         if (request == null) {
@@ -308,7 +306,7 @@ public final class Suspension {
             session.replyMode(ReplyMode.SKIP_NEXT);
         }
         session.continueRequest(TimeUnit.NANOSECONDS.toMillis(session.registry().clock().nanos() - waiting.begunNanos()));
-        return withheld == null;
+        return !withholds();
     }
 
     /** The client's command that is answered later, or null. From any thread. */
@@ -335,36 +333,15 @@ public final class Suspension {
 
     /** Whether replies are withheld. Later replies have to wait for them. */
     boolean withholds() {
-        return withheld != null;
+        return !session.withheld().isEmpty();
     }
 
-    /** Keeps the replies that were just written until the gate releases them. */
-    void withhold(ReplyBuffer replies) {
-        WithheldReplies earlier = withheld;
-        WithheldReplies all = earlier == null ? new WithheldReplies(answers.term(), session.standalone()) : earlier;
-        withheld = all;
-        all.take(replies, session.channel().alloc(), answers);
-        reasons.add(Reason.WITHHELD);
-        if (earlier == null) {
-            await(all);
-        }
-    }
-
-    /** The memory of long withheld replies. Without a budget they do not count, because they would evict keys. From any thread. */
-    long withheldBytes() {
-        WithheldReplies replies = withheld;
-        return replies != null && replies.bytes() > ClientSession.FREE_REPLY_BYTES && session.registry().hasBudget() ? replies.bytes() : 0;
-    }
-
-    /** Waits for what the withheld replies need: a valid lease, or a log that is safe up to their last write. */
-    void await() {
-        // the caller has just found that the replies have to wait longer
-        await(Objects.requireNonNull(withheld));
-    }
-
-    private void await(WithheldReplies replies) {
-        if (!replies.needConfirmation() || !answers.gate().awaitsLease(session, replies)) {
-            answers.queue().add(session, replies);
+    /** Sets whether the client's further requests wait until withheld replies are released. */
+    void awaitWithheld(boolean on) {
+        if (on) {
+            reasons.add(Reason.WITHHELD);
+        } else {
+            reasons.remove(Reason.WITHHELD);
         }
     }
 
@@ -372,60 +349,11 @@ public final class Suspension {
     public void leaseChanged() {
         session.onLoop(() -> {
             reasons.remove(Reason.PAUSE);
-            if (withheld != null) {
-                if (!settle()) {
-                    await();
-                }
+            if (withholds()) {
+                session.withheld().release();
             } else if (!session.closing() && blocked == null) {
                 session.resume();
             }
         });
-    }
-
-    /** Sends or refuses the withheld replies. Returns false if they have to wait longer. */
-    boolean settle() {
-        if (withheld == null) {
-            return true;
-        }
-        ReplyGate.Verdict verdict = withheld.needConfirmation()
-                ? answers.gate().verdict(withheld)
-                : answers.gate().verdictOnReads(withheld.term(), withheld.offset());
-        if (verdict instanceof ReplyGate.Verdict.Wait) {
-            return false;
-        }
-        WithheldReplies settled = withheld;
-        withheld = null;
-        reasons.remove(Reason.WITHHELD);
-        if (session.dropsReplies()) {
-            settled.release();
-        } else if (verdict instanceof ReplyGate.Verdict.Refuse(String error)) {
-            refuse(settled, error);
-            session.flush();
-        } else {
-            session.replies().send(settled);
-        }
-        if (session.closing()) {
-            session.flush();
-        } else {
-            session.resume();
-        }
-        return true;
-    }
-
-    /**
-     * Replaces each withheld reply by the error. If the client has turned off some replies, it could not tell which requests
-     * the errors belong to, so its connection is closed instead. The connection of a client of the standalone server is also closed: to
-     * this client, the server has failed. So is that of a reader with a cache, which may miss an invalidation.
-     */
-    private void refuse(WithheldReplies refused, String error) {
-        // after MULTI, a request that is sent again would only be queued
-        boolean repeatable = refused.areRepeatable() && !session.transaction().open();
-        boolean failed = session.standalone() || (repeatable && session.tracking() != null);
-        if (session.replyMode() == ReplyMode.ON && !failed) {
-            refused.refuse(writer, repeatable ? Unconfirmed.READ : error, session.statistics());
-        } else {
-            refused.release();
-            session.close();
-        }
     }
 }

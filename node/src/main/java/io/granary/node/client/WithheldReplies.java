@@ -4,12 +4,15 @@ import io.granary.node.metrics.LoopStatistics;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Replies of one client that are withheld, until they are confirmed, or until the file has the changes that they show. */
+/**
+ * The replies to one batch of a client's requests, which are sent or refused together. They are withheld until they are confirmed, until
+ * the file has the changes that they show, or only because earlier replies are.
+ */
 final class WithheldReplies {
 
     private static final int COPIED_BYTES_MAX = 16 * 1024;
@@ -18,28 +21,52 @@ final class WithheldReplies {
     private static final int HEAP_BYTES_MAX = 128;
     private static final byte[] NONE = {};
 
+    private final ClientSession session;
+    private final boolean waits;
     private final int term;
-    private final boolean standalone;
-    /** The replies of the first batch, if they are short. The chunks follow them. */
+    private final long offset;
+    private final int replies;
+    private final boolean confirms;
+    private final boolean onlyFlushes;
+    private final boolean hadLease;
+    private final boolean repeatable;
+    private final boolean beganTransaction;
+    private final boolean answersEach;
+    /** The first replies, if they are short. The chunks follow them. */
     private byte[] head = NONE;
     private final List<ByteBuf> chunks = new ArrayList<>();
-    private int replies;
-    private boolean confirms;
-    private boolean onlyFlushes = true;
-    private boolean hadLease;
-    private boolean repeatable = true;
-    private long offset;
     private long bytes;
 
-    /**
-     * @param term the lease's
-     * @param standalone whether they go to a client of the standalone port
-     */
-    WithheldReplies(int term, boolean standalone) {
-        this.standalone = standalone;
-        this.term = term;
+    /** The client's next replies. Only {@link WithheldQueue} uses this field. */
+    @Nullable WithheldReplies next;
+    /** Only {@link ReplyQueue} uses this field. */
+    boolean queued;
+
+    /** @param batch the requests that have just run; null for bytes that only wait for earlier replies */
+    WithheldReplies(ClientSession session, @Nullable ReplyBatch batch) {
+        this.session = session;
+        waits = batch != null;
+        term = batch == null ? Suspension.NO_WRITE : batch.term();
+        offset = batch == null ? 0 : batch.loggedTo();
+        replies = batch == null ? 0 : batch.count();
+        confirms = batch != null && batch.needsConfirmation();
+        onlyFlushes = batch != null && batch.confirmsOnlyFlushes();
+        hadLease = batch != null && batch.hadLease();
+        repeatable = batch != null && batch.isRepeatable();
+        beganTransaction = session.transaction().open();
+        answersEach = session.replyMode() == ReplyMode.ON;
     }
 
+    ClientSession session() {
+        return session;
+    }
+
+    /** Whether they wait for the log or the lease, and not only for earlier replies. */
+    boolean needVerdict() {
+        return waits;
+    }
+
+    /** The term of the lease in which their requests ran. */
     int term() {
         return term;
     }
@@ -58,9 +85,14 @@ final class WithheldReplies {
         return hadLease;
     }
 
-    /** Whether their requests have certainly changed nothing. */
+    /** Whether the client may send their requests again: these have certainly changed nothing, and would not be queued after MULTI. */
     boolean areRepeatable() {
-        return repeatable;
+        return repeatable && !beganTransaction && !session.transaction().open();
+    }
+
+    /** Whether the client expected a reply to each request, so that it can tell which request an error belongs to. */
+    boolean answerEachRequest() {
+        return answersEach;
     }
 
     /**
@@ -68,7 +100,7 @@ final class WithheldReplies {
      * a write has run, and the reply may be the only copy of a job.
      */
     boolean outlastTimeouts() {
-        return standalone && !repeatable;
+        return session.standalone() && !repeatable;
     }
 
     /** The end of the last change in the replication log that the replies acknowledge or show. */
@@ -76,37 +108,44 @@ final class WithheldReplies {
         return offset;
     }
 
-    /** The length of all replies that were taken. From any thread. */
     long bytes() {
         return bytes;
     }
 
-    /** Takes over the replies of a batch from their buffer. */
-    void take(ReplyBuffer buffer, ByteBufAllocator allocator, ReplyBatch batch) {
-        offset = Math.max(offset, batch.loggedTo());
-        confirms |= batch.needsConfirmation();
-        onlyFlushes &= batch.confirmsOnlyFlushes();
-        hadLease |= batch.hadLease();
-        repeatable &= batch.isRepeatable();
+    /** Takes over replies from their buffer. */
+    void take(ReplyBuffer buffer) {
         bytes += buffer.size();
         if (bytes == buffer.size() && bytes <= HEAP_BYTES_MAX) {
             head = buffer.takeBytes();
         } else {
-            buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
+            buffer.drain(this::take);
             buffer.reuse();
         }
-        replies += batch.count();
     }
 
-    /** Copies a short reply into a buffer of its size, so that the large buffer can be reused at once. */
-    private static ByteBuf right(ByteBuf chunk, ByteBufAllocator allocator) {
-        int length = chunk.readableBytes();
-        if (length > COPIED_BYTES_MAX) {
-            return chunk;
+    /** Copies short replies, so that the large buffer can be reused at once. */
+    private void take(ByteBuf chunk) {
+        if (chunk.readableBytes() > COPIED_BYTES_MAX) {
+            chunks.add(chunk);
+        } else {
+            append(chunk);
+            chunk.release();
         }
-        ByteBuf copy = allocator.directBuffer(length, length).writeBytes(chunk);
-        chunk.release();
-        return copy;
+    }
+
+    /** Copies a push. */
+    void copy(ByteBuf push) {
+        bytes += push.readableBytes();
+        append(push);
+    }
+
+    /** Many short pieces share a chunk, because each chunk has an object on the heap. */
+    private void append(ByteBuf piece) {
+        int length = piece.readableBytes();
+        if (chunks.isEmpty() || chunks.getLast().readableBytes() + length > COPIED_BYTES_MAX) {
+            chunks.add(session.allocator().directBuffer(length));
+        }
+        chunks.getLast().writeBytes(piece, piece.readerIndex(), length);
     }
 
     /** The first bytes, which {@link #sendChunks} omits. */
@@ -114,12 +153,14 @@ final class WithheldReplies {
         return head;
     }
 
-    /** Hands the further bytes over. Returns whether there were any. */
-    boolean sendChunks(Consumer<ByteBuf> taker) {
-        boolean any = !chunks.isEmpty();
+    boolean haveChunks() {
+        return !chunks.isEmpty();
+    }
+
+    /** Hands the further bytes over. */
+    void sendChunks(Consumer<ByteBuf> taker) {
         chunks.forEach(taker);
         chunks.clear();
-        return any;
     }
 
     /** Writes an error in the place of each reply, and counts it. */

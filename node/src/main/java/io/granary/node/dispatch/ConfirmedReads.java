@@ -18,9 +18,10 @@ import java.util.function.BooleanSupplier;
  * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-write-quorum} this
  * applies to writes, which read before they change anything. With {@code cluster-linearizable-reads} it applies to reads at a primary, too.
  *
- * <p>THE RULE. A request waits only for the lease before it runs. After it has run, this class notes where the last change of its slot ends
- * in the replication log, or the last change of all if the request may have read other slots. The {@link ReplyGate} sends the reply when
- * the log is safe up to there, and the lease is valid after that, in the term in which the request began.
+ * <p>THE RULE. A request waits only for the lease before it runs. After it has run, this class notes where the last change of its keys ends
+ * in the replication log. If the request may have read other keys ({@link OwnKeys}), the last change of its slot counts, or of all slots.
+ * The {@link ReplyGate} sends the reply when the log is safe up to there, and the lease is valid after that, in the term in which the
+ * request began.
  *
  * <p>NO FAILOVER TAKES THE REPLY BACK. A change is in the log before its slot is unlocked, so the offset covers all that the request has
  * seen, also an expiry or an eviction. Enough replicas had this part before the lease ended, so every replica that is elected has it. A
@@ -51,24 +52,20 @@ public final class ConfirmedReads {
     private final ReplyGate gate;
     private final NodeCondition condition;
     private final Clock clock;
-    private final boolean clustered;
     private final BooleanSupplier allowsStaleReads;
 
     /** @param allowsStaleReads whether the cluster is down, and {@code cluster-allow-reads-when-down} is set */
-    ConfirmedReads(
-            UnitLog log, WriteLease lease, ReplyGate gate, NodeCondition condition, Clock clock, boolean clustered,
-            BooleanSupplier allowsStaleReads) {
+    ConfirmedReads(UnitLog log, WriteLease lease, ReplyGate gate, NodeCondition condition, Clock clock, BooleanSupplier allowsStaleReads) {
         this.allowsStaleReads = allowsStaleReads;
         this.log = log;
         this.lease = lease;
         this.gate = gate;
         this.condition = condition;
         this.clock = clock;
-        this.clustered = clustered;
     }
 
     /** Notes what the requests of a batch from {@code from} to before {@code to} have read. Their locks are released. */
-    void note(ReplyBatch answers, RequestBatch batch, int from, int to) {
+    void note(ReplyBatch answers, RequestBatch batch, int from, int to, OwnKeys keys) {
         if (!answers.readsWait() && !applies(answers.hasWrites())) {
             // the settings may change before the replies are sent
             answers.hadEffect();
@@ -77,12 +74,12 @@ public final class ConfirmedReads {
         for (int i = from; i < to; i++) {
             Unit unit = batch.unit(i);
             if (!unit.isSkipped()) {
-                note(answers, unit);
+                note(answers, unit, keys);
             }
         }
     }
 
-    private void note(ReplyBatch answers, Unit unit) {
+    private void note(ReplyBatch answers, Unit unit, OwnKeys keys) {
         if (!unit.isRepeatable()) {
             answers.hadEffect();
         }
@@ -92,7 +89,10 @@ public final class ConfirmedReads {
         }
         // The watched keys of a transaction may lie in any slot.
         boolean anySlot = slot < 0 || unit.isTransaction() || (unit.flags() & ANY_SLOT) != 0;
-        long end = endOf(anySlot ? Router.NO_KEYS : clustered ? slot : Router.groupOf(unit.command(), unit.hash()));
+        long end = endOf(anySlot ? Router.NO_KEYS : slot);
+        if (!anySlot && end > answers.loggedTo() && !gate.isSafe(end) && log.active() && keys.find(unit) && keys.found().count() > 0) {
+            end = log.endOf(slot, keys.found());
+        }
         answers.read(end);
         if ((unit.flags() & Admission.WRITES) != 0 && condition.writeQuorum()) {
             answers.logged(end);

@@ -94,7 +94,7 @@ public final class DispatchServices {
         this.condition = condition;
         this.lease = new WriteLease(clock);
         this.gate = new ReplyGate(lease, this::hasNoSuccessor);
-        this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered(), this::allowsStaleReads);
+        this.reads = new ConfirmedReads(log, lease, gate, condition, clock, this::allowsStaleReads);
         this.pops = new PopDelivery(log, condition, configuration);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;

@@ -58,6 +58,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private final WriteLease lease;
     private final ReplyBatch answers;
     private final ConfirmedReads reads;
+    private final OwnKeys ownKeys;
     private final PopDelivery pops;
     private final UnitLog log;
     private final ReplyWriter reply;
@@ -109,6 +110,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.lease = services.lease();
         this.answers = new ReplyBatch(services.gate(), services.clock());
         this.reads = services.reads();
+        this.ownKeys = new OwnKeys(services.keyspace());
         this.pops = services.pops();
         this.reply = buffers.writer();
         this.replies = buffers.replies();
@@ -399,7 +401,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             if (pop != answers.isImmediate()) {
                 flush(session, next);
                 if (pop) {
-                    session.replies().awaitSocket();
+                    session.replies().drain();
                 }
             }
             if (!mayContinue(session)) {
@@ -465,7 +467,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     /** Lets the replies to the first requests of the batch wait for the changes that they show. */
     private void noteReads(int count) {
-        reads.note(answers, batch, noted, count);
+        reads.note(answers, batch, noted, count, ownKeys);
         noted = count;
     }
 

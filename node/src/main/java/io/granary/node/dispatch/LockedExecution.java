@@ -38,6 +38,7 @@ final class LockedExecution {
     private final Refusals refusals;
     private final LoopStatistics statistics;
     private final UnitMemory memory;
+    private final OwnKeys ownKeys;
     /** A field, so that a command creates no object for it. */
     private final IntFunction<InternalCommands> addedIn = this::addedIn;
 
@@ -58,6 +59,7 @@ final class LockedExecution {
         this.refusals = refusals;
         this.statistics = statistics;
         memory = call.memory();
+        ownKeys = new OwnKeys(services.keyspace());
         replies.watch(_ -> memory.replyGrew(replies));
     }
 
@@ -98,12 +100,13 @@ final class LockedExecution {
         long errors = reply.errors();
         Command<NodeCall> command = unit.command();
         int slot = unit.slot();
+        int first = call.effects().count();
         memory.beginInner(call, command);
         boolean completed = body(unit, command.body(), slot, nowMs);
         settle(slot);
         memory.endInner(command, completed);
         if (call.recording()) {
-            record(command, slot, completed);
+            record(unit, slot, first, completed);
             if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE && !call.effects().isEmpty()) {
                 call.effects().anySlot();
             }
@@ -120,7 +123,7 @@ final class LockedExecution {
     boolean runAgain(Unit unit, Body<? super NodeCall> again, long nowMs) {
         boolean completed = body(unit, again, unit.slot(), nowMs);
         if (log.active()) {
-            record(unit.command(), unit.slot(), completed);
+            record(unit, unit.slot(), 0, completed);
         }
         return completed;
     }
@@ -129,9 +132,8 @@ final class LockedExecution {
         if (!log.active()) {
             return;
         }
-        boolean grouped = !services.keyspace().clustered() && slot >= 0;
         try {
-            record(unit.command(), grouped ? Router.groupOf(unit.command(), unit.hash()) : slot, completed);
+            record(unit, slot, 0, completed);
             call.endUnit();
         } catch (RuntimeException | Error fault) {
             // The data has changed, but the log does not contain the change.
@@ -142,9 +144,11 @@ final class LockedExecution {
     /**
      * Records the changes of a call. A refused call may also have changes: it may have deleted expired keys, or have done a part of its
      * work before memory ran out.
+     *
+     * @param first the index of the first request in the effects that belongs to this call
      */
-    private void record(Command<NodeCall> command, int slot, boolean completed) {
-        if ((command.flagBits() & Admission.WRITES) == 0) {
+    private void record(Unit unit, int slot, int first, boolean completed) {
+        if ((unit.command().flagBits() & Admission.WRITES) == 0) {
             return;
         }
         if (completed) {
@@ -152,6 +156,9 @@ final class LockedExecution {
         }
         if (slot >= 0 && !call.effects().isEmpty()) {
             call.effects().slot(slot);
+            if (call.effects().count() > first && log.tracksChanges() && ownKeys.find(unit)) {
+                call.effects().changesOnly(first, ownKeys.found());
+            }
         }
     }
 

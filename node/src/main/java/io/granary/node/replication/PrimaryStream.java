@@ -86,16 +86,26 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         try {
             session.read(read);
         } finally {
-            if (ackRequested) {
+            boolean asked = ackRequested;
+            if (asked) {
                 ackRequested = false;
                 // in this order: an fsync that the acknowledgement misses must see the request
                 ackRequestOffset = history.offset();
-                acknowledge();
-            } else if (history.offset() - sentOffset >= PROGRESS_BYTES) {
+            }
+            if ((asked && !answersAfterFsync()) || history.offset() - sentOffset >= PROGRESS_BYTES) {
                 acknowledge();
             }
             history.wake();
         }
+    }
+
+    /** Whether a write quorum counts only what is on this node's disk, and an fsync that will be acknowledged is about to begin. */
+    private boolean answersAfterFsync() {
+        if (!history.confirmed() || !sentFsyncAlways || !replication.syncsEachWrite()) {
+            return false;
+        }
+        long onDisk = replication.offsetOnDisk();
+        return onDisk > 0 && onDisk < history.offset() && replication.diskStallMs() == 0;
     }
 
     /** Sends the applied offset and the offset on disk to the primary. */

@@ -5,6 +5,7 @@ import io.granary.node.changes.UnitLog;
 import io.granary.node.spool.Spills;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.KeyHashes;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.memory.SpinLock;
 import io.netty.buffer.ByteBufAllocator;
@@ -55,7 +56,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     private volatile boolean recorded;
     private volatile boolean confirmed;
     /** Not null while replies may wait for the log: for the append-only file, or for replicas. Changed under the lock. */
-    private volatile @Nullable SlotEnds ends;
+    private volatile @Nullable ChangeEnds ends;
     /** Written under the monitor, for {@link #position}. */
     private volatile ReplicationIds ids;
     /** Written by {@link #publish} after the bytes. Reads are volatile. */
@@ -309,7 +310,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
             formerDatabase = Effects.NO_DATABASE;
             if (ends != null) {
                 // the offsets of the old history say nothing about the new one
-                ends = new SlotEnds(clustered);
+                ends = new ChangeEnds();
             }
         } finally {
             lock.unlock();
@@ -334,7 +335,10 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         try {
             database = unit.write(database, clustered, copying);
             publish();
-            noteChange(unit.hasSeveralSlots() ? Effects.NO_SLOT : unit.slot());
+            ChangeEnds noted = ends;
+            if (noted != null) {
+                noted.changed(unit, blocks.end());
+            }
             return blocks.end();
         } finally {
             lock.unlock();
@@ -344,7 +348,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     @Override
     public boolean gather(Effects unit, UnitBatch batch) {
         // Another thread may select another database until the batch is appended.
-        return unit.slot() > 0 && batch.add(unit, database, clustered);
+        return unit.slot() >= 0 && !unit.hasSeveralSlots() && batch.add(unit, database, clustered);
     }
 
     @Override
@@ -354,7 +358,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
             database = batch.write(database, clustered, copying);
             publish();
             long end = blocks.end();
-            SlotEnds noted = ends;
+            ChangeEnds noted = ends;
             if (noted != null) {
                 noted.changed(batch, end);
             }
@@ -377,15 +381,26 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     private void noteChange(int slot) {
-        SlotEnds noted = ends;
+        ChangeEnds noted = ends;
         if (noted != null) {
             noted.changed(slot, blocks.end());
         }
     }
 
     @Override
+    public boolean tracksChanges() {
+        return ends != null;
+    }
+
+    @Override
+    public long endOf(int slot, KeyHashes keys) {
+        ChangeEnds noted = ends;
+        return noted == null ? 0 : noted.of(slot, keys);
+    }
+
+    @Override
     public long endOf(int slot) {
-        SlotEnds noted = ends;
+        ChangeEnds noted = ends;
         return noted == null ? 0 : noted.of(slot);
     }
 
@@ -512,7 +527,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         if (!recorded && !confirmed) {
             ends = null;
         } else if (ends == null) {
-            ends = new SlotEnds(clustered);
+            ends = new ChangeEnds();
         }
     }
 

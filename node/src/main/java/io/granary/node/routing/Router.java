@@ -79,15 +79,6 @@ public final class Router {
         return one <= CROSS_SLOT || other == NO_KEYS || one == other ? one : CROSS_SLOT - one;
     }
 
-    /**
-     * Divides the keys of a node without a cluster into groups, which the replication log treats as slots. Returns 0, which stands
-     * for all groups, unless the command has exactly one key.
-     */
-    public static int groupOf(Command<?> command, long hash) {
-        boolean single = command.firstKey() > 0 && command.lastKey() == command.firstKey() && !command.movableKeys();
-        return single ? 1 + (int) Long.remainderUnsigned(hash, Slot.COUNT - 1) : 0;
-    }
-
     /** Whether this node clearly serves the slot, without further checks. {@code slot} is a code of {@link #slotOf}. */
     public static boolean runsHere(ClusterView view, int slot) {
         return slot < 0 ? slot == NO_KEYS : view.ok() && view.isMine(slot) && view.settled();

@@ -16,10 +16,13 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replies that change nothing wait for the changes that they show. The test plays the replicas and the voters. */
@@ -103,6 +106,51 @@ class ConfirmedReadsTest {
     void aWriteWithoutEffectDoesNotWaitForOtherSlots() {
         writeUnconfirmed("SET a 1");
         assertThat(client.send("DEL b\r\n")).isEqualTo(":0\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "SET {a}1 x", "MSET {a}1 x {a}2 x", "DEL {a}1 {a}2", "LMOVE {a}list {a}2 LEFT LEFT", "SET {a}1 x;SET {a}2 x;INCR {a}3",
+        "MULTI;SET {a}1 x;GET {a}other;SET {a}2 x;EXEC", "ZUNIONSTORE {a}1 1 {a}2"})
+    void aReplyWaitsOnlyForTheWritesToItsOwnKeys(String writes) {
+        write("MSET {a}1 0 {a}other 1\r\nRPUSH {a}list x");
+        writeUnconfirmed(writes.replace(";", "\r\n"));
+
+        assertThat(client.send("GET {a}other\r\nMGET {a}other {a}none\r\nDEL {a}none\r\n"))
+                .isEqualTo(ONE + "*2\r\n" + ONE + "$-1\r\n:0\r\n");
+        assertWaitsForReplicas("EXISTS {a}other {a}1 {a}2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RENAME {a}1 {a}2, GET {a}1",
+        "RENAME {a}1 {a}2, GET {a}2",
+        "SET {a}1 x;SET {a}2 x, GET {a}1",
+        "MULTI;SET {a}1 x;SET {a}2 x;EXEC, GET {a}1",
+        "SET {a}1 x, SORT_RO {a}list BY nosort GET {a}*",
+        "SORT {a}list STORE {a}2, LLEN {a}2",
+        "FLUSHDB, GET {a}1"})
+    void aReadWaitsForEachWriteThatHasReachedItsKeys(String writes, String read) {
+        write("SET {a}1 0\r\nRPUSH {a}list 1");
+        writeUnconfirmed(writes.replace(";", "\r\n"));
+        assertWaitsForReplicas(read);
+    }
+
+    @Test
+    void aWriteOfVeryManyKeysCountsForItsWholeSlot() {
+        writeUnconfirmed(IntStream.range(0, 2000).mapToObj(i -> "{a}" + i + " x").collect(Collectors.joining(" ", "MSET ", "")));
+        assertWaitsForReplicas("GET {a}1999");
+    }
+
+    @Test
+    void aReadDoesNotWaitBehindALaterWrite() {
+        writeUnconfirmed("SET a 1");
+        long first = log.offset();
+        writeUnconfirmed("SET b 1");
+        assertThat(client.send("GET a\r\n")).isEmpty();
+
+        loop.gate.atReplicas(first);
+        assertThat(client.received()).isEqualTo(ONE);
     }
 
     @Test

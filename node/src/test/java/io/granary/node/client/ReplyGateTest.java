@@ -17,6 +17,9 @@ class ReplyGateTest {
     private static final String FULL = "-UNCONFIRMED The command has run, but its changes may be lost:"
             + " Errors writing to the AOF file: No space left on device\r\n";
 
+    /** Its replies fill the queue of withheld replies. */
+    private static final String FILLING = "SETRANGE long 70000 x\r\nGET long\r\n";
+
     /** Whether the log tells where the last change ends. */
     private boolean recorded;
 
@@ -120,7 +123,7 @@ class ReplyGateTest {
     @Test
     void requestsBehindAReplyThatWaitsRunEvenIfTheClientIsGone() {
         inFile(0);
-        assertThat(first.send("SET a 1\r\n")).isEmpty();
+        assertThat(first.send("SET a 1\r\n" + FILLING)).isEmpty();
         assertThat(first.send("SET b 2\r\nSET c 3\r\n")).isEmpty();
         assertThat(second.send("EXISTS b\r\n")).isEqualTo(":0\r\n");
         first.channel().close();
@@ -134,7 +137,7 @@ class ReplyGateTest {
         inFile(0);
         List<ClientSession> moved = new ArrayList<>();
         first.session().relocation().mover(moved::add);
-        first.send("SET a 1\r\n");
+        first.send("SET a 1\r\n" + FILLING);
         first.send("SET b 2\r\n");
         EventLoop own = first.channel().eventLoop();
         // after the session has learned of the end, and before its requests go on
@@ -175,28 +178,16 @@ class ReplyGateTest {
         assertThat(second.received()).isEqualTo(":1\r\n");
     }
 
-    @Test
-    void requestsBehindAWriteThatWaitsRunLater() {
-        inFile(0);
-        assertThat(first.send("SET a 1\r\n")).isEmpty();
-        assertThat(first.send("SET a 2\r\n")).isEmpty();
-        assertThat(loop.connect().send("GET a\r\n")).isEqualTo("$1\r\n1\r\n");
-        inFile(1);
-        assertThat(first.received()).isEqualTo("+OK\r\n");
-        inFile(2);
-        assertThat(first.received()).isEqualTo("+OK\r\n");
-    }
-
     /** To stop reading and to begin again would take two system calls for each write. */
     @Test
     void theNodeReadsFromAClientWhoseReplyWaitsUntilTooMuchWaits() {
         inFile(0);
-        first.send("SET a 1\r\n");
+        first.send("SET a 1\r\n" + FILLING);
         assertThat(first.channel().config().isAutoRead()).isTrue();
         first.send("SET a 1\r\n".repeat(10_000));
         assertThat(first.channel().config().isAutoRead()).isFalse();
         inFile(Long.MAX_VALUE);
-        assertThat(first.received()).isEqualTo("+OK\r\n".repeat(10_001));
+        assertThat(first.received()).startsWith("+OK\r\n:").endsWith("\r\n" + "+OK\r\n".repeat(10_000));
         assertThat(first.channel().config().isAutoRead()).isTrue();
     }
 

@@ -125,7 +125,7 @@ class WriteLeaseTest {
         later.answer(ReplyWriter::ok);
         assertThat(writer.received()).isEmpty();
         loop.lease.tick(0);
-        assertThat(writer.received()).isEqualTo(UNCONFIRMED.repeat(3));
+        assertThat(writer.received()).isEqualTo(UNCONFIRMED.repeat(2) + "+OK\r\n");
         renew();
         assertThat(writer.send("PING\r\n")).isEqualTo("+PONG\r\n");
 

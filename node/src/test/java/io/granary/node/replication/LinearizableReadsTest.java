@@ -14,6 +14,7 @@ import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -134,6 +135,34 @@ class LinearizableReadsTest {
             assertThat(later.reply()).isEqualTo("OK");
             assertThat(later.isSilent(200)).isTrue();
             assertThat(later.cli("GET", "abandoned")).isEqualTo("(nil)");
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void aReadAtTheStandalonePortWaitsOnlyForTheWritesToItsOwnKeys() {
+        int port = StandalonePorts.open(primary.embedded());
+        try (Connection writer = Connection.raw(port); Connection reader = Connection.raw(port)) {
+            writer.cli("SET", "other", "old");
+            writer.cli("SET", "expiring", "old", "PX", "300");
+            List.of("samples", "sums").forEach(series -> writer.cli("TS.CREATE", series));
+            assertThat(writer.cli("TS.CREATERULE", "samples", "sums", "AGGREGATION", "sum", "10")).isEqualTo("OK");
+            writer.cli("TS.ADD", "samples", "1", "5");
+            cluster.cut(primary, replica);
+
+            writer.send("SET a 1\r\nMSET b 1 c 1\r\nMULTI\r\nINCR d\r\nEXEC\r\nPUBLISH news 1\r\n");
+            assertThat(writer.request("EVAL", "redis.call('SET', 'undeclared', 1)", "0").isSilent(600)).isTrue();
+            assertThat(reader.cli("GET", "other")).isEqualTo("\"old\"");
+            Stream.of("a", "c", "d", "undeclared", "expiring").forEach(key -> assertWaits(port, "GET", key));
+
+            assertThat(writer.request("TS.ADD", "samples", "11", "5").isSilent(100)).isTrue();
+            assertWaits(port, "TS.GET", "sums");
+        }
+    }
+
+    private static void assertWaits(int port, String... read) {
+        try (Connection reader = Connection.raw(port)) {
+            assertThat(reader.request(read).isSilent(100)).as("%s waits", List.of(read)).isTrue();
         }
     }
 

@@ -51,7 +51,7 @@ public enum Threshold {
     /** A stalled replica counts as missing. */
     STUCK_QUORUM("node/replication/replicas/WriteQuorumGate.shortfall", "STUCK_NANOS"),
     /** A primary requests acknowledgements again. */
-    REPEATED_QUESTION("node/replication/replicas/AckBatcher.waiting", "TIMEOUT_NANOS"),
+    REPEATED_QUESTION("node/replication/replicas/AckBatcher.waitsForPace", "TIMEOUT_NANOS"),
 
     /** The log, snapshot copies and migration changes spill to disk. */
     SPOOLING("node/spool/Spool.isTooLarge", "movableBytesMax", 1),

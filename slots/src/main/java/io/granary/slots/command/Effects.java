@@ -104,6 +104,9 @@ public final class Effects implements AutoCloseable {
     /** The slots of the first {@link #earlier} requests. All later ones have {@link #slot}. */
     private int[] earlierSlots = new int[4];
     private int earlier;
+    private final KeyHashes keys = new KeyHashes();
+    /** The first so many requests change no other keys than {@link #keys}; negative if that can no longer become true for all. */
+    private int keyed;
 
     // Arguments that were not copied. Each of them belongs before a position of the text.
     private MemorySegment[] sources = new MemorySegment[4];
@@ -134,12 +137,17 @@ public final class Effects implements AutoCloseable {
         return count == 0;
     }
 
+    /** The number of requests. */
+    public int count() {
+        return count;
+    }
+
     /** The length of the recorded requests, without spilled ones and the arguments that were not copied. */
     public long bytes() {
         return end;
     }
 
-    /** The slot that was set last, or {@link #NO_SLOT}. Has no meaning without cluster mode. */
+    /** The slot that was set last, or {@link #NO_SLOT}. */
     public int slot() {
         return slot;
     }
@@ -178,6 +186,30 @@ public final class Effects implements AutoCloseable {
     /** Whether the unit may have changed other slots than {@link #slot()}. */
     public boolean hasSeveralSlots() {
         return severalSlots;
+    }
+
+    /** Notes that the requests from the index {@code first} on change no other keys than these. */
+    public void changesOnly(int first, KeyHashes changed) {
+        keyed = keyed == first && keys.addAll(changed) ? count : -1;
+    }
+
+    /** Notes that the only request changes no other key than the one with this hash. */
+    public void changesOnly(long hash) {
+        keyed = count == 1 && keys.add(hash) ? count : -1;
+    }
+
+    /** Notes that a command of the unit may have changed any key of its slot. */
+    public void anyKey() {
+        keyed = -1;
+    }
+
+    /** Whether the unit changes no other keys than {@link #keys}. */
+    public boolean hasKnownKeys() {
+        return keyed == count;
+    }
+
+    public KeyHashes keys() {
+        return keys;
     }
 
     /** Whether any request has one of these slots. */
@@ -452,6 +484,8 @@ public final class Effects implements AutoCloseable {
         severalSlots = false;
         assigned = 0;
         earlier = 0;
+        keyed = 0;
+        keys.clear();
         if (earlierSlots.length > KEPT_SLOTS) {
             earlierSlots = new int[4];
         }

@@ -202,11 +202,6 @@ public final class Acknowledgements {
         wake.run();
     }
 
-    /** Puts a question to the replicas in front of the next bytes that they are sent, because replies wait for their answers. */
-    void askSoon() {
-        asking.set(true);
-    }
-
     /**
      * Asks the replicas for their offsets one last time, before the end of the log is announced. After this, the log must not grow.
      */

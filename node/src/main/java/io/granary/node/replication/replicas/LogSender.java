@@ -109,6 +109,13 @@ final class LogSender {
         }
     }
 
+    /** Sends at once if this sender is idle, and the caller is its event loop. The caller must hold no lock. */
+    void sendIfOnLoop() {
+        if (channel.eventLoop().inEventLoop() && idle.compareAndSet(true, false)) {
+            send();
+        }
+    }
+
     /** A replica that is far behind gets its rounds in tasks. Otherwise each reply would wait for one. */
     private boolean hasFreshRound() {
         long bytes = behind();

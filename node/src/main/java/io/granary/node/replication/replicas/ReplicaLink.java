@@ -549,6 +549,11 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         sender.wake(first);
     }
 
+    /** See {@link LogSender#sendIfOnLoop}. */
+    void sendIfOnLoop() {
+        sender.sendIfOnLoop();
+    }
+
     /**
      * A replica that has received the whole snapshot and loads it for a long time sends only empty lines. They prevent that it is
      * dropped as silent.

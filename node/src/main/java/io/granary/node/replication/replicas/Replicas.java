@@ -84,7 +84,7 @@ public final class Replicas {
         acknowledgements = new Acknowledgements(links::replicas, history::offset, requests, this::wake, clock);
         good = new GoodReplicas(links::replicas, settings, condition, clock);
         quorum = new WriteQuorumGate(
-                parts.view(), links::replicas, requests, new AckBatcher(requests, this::ask, clock),
+                parts.view(), links::replicas, requests, new AckBatcher(requests, this::sendRound, this::wake, clock, timer),
                 history, condition, parts.gate(), good, clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
@@ -386,9 +386,12 @@ public final class Replicas {
         }
     }
 
-    private void ask() {
-        acknowledgements.askSoon();
-        upkeep.wake(false);
+    /** The caller holds no lock. */
+    private void sendRound() {
+        for (ReplicaLink link : links.replicas()) {
+            link.sendIfOnLoop();
+        }
+        wake();
     }
 
     private void wake() {

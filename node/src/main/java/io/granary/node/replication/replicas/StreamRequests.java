@@ -45,6 +45,14 @@ final class StreamRequests {
         return ask(GETACK, false);
     }
 
+    /** As {@link #askForAcknowledgements}, but the caller wakes the senders. */
+    synchronized boolean appendQuestion() {
+        if (!held) {
+            askedOffset = append(GETACK);
+        }
+        return !held;
+    }
+
     /** Appends a {@link CommitNotice}, which is also a question. Returns false if nothing may be appended now. */
     boolean announceCommit(long offset) {
         return ask(CommitNotice.encode(offset), false);

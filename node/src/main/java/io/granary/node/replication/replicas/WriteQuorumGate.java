@@ -267,7 +267,7 @@ public final class WriteQuorumGate implements QuorumContext {
             }
             confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
                     "Continuing without the unresponsive replica " + replica + " until it is in sync again"));
-            ackBatcher.waiting();
+            ackBatcher.check();
             checkProgress();
             shortfall = shortfall(now);
         }

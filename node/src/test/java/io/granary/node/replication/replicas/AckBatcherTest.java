@@ -7,6 +7,8 @@ import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +24,8 @@ class AckBatcherTest {
     private final StreamRequests requests = new StreamRequests(log, () -> { });
     private long nanos;
     private int asked;
-    private final AckBatcher ackBatcher = new AckBatcher(requests, this::ask, new Clock() {
+    private final NavigableMap<Long, Runnable> timers = new TreeMap<>();
+    private final AckBatcher ackBatcher = new AckBatcher(requests, () -> asked++, () -> asked++, new Clock() {
         @Override
         public long unixMs() {
             return 0;
@@ -32,11 +35,31 @@ class AckBatcherTest {
         public long nanos() {
             return nanos;
         }
-    });
+    }, (delayNanos, task) -> timers.put(nanos + delayNanos, task));
 
-    private void ask() {
-        asked++;
-        requests.askForAcknowledgements();
+    private void passMicros(long micros) {
+        long end = nanos + TimeUnit.MICROSECONDS.toNanos(micros);
+        while (!timers.isEmpty() && timers.firstKey() <= end) {
+            nanos = timers.firstKey();
+            timers.pollFirstEntry().getValue().run();
+        }
+        nanos = end;
+    }
+
+    private void roundTrip(long micros) {
+        write();
+        passMicros(micros);
+        ackBatcher.onCommit(log.offset());
+        asked = 0;
+    }
+
+    /** Returns the number of rounds that writes at a steady rate have begun, of which none is committed. */
+    private int writeFor(long micros) {
+        for (long passed = 0; passed < micros; passed += 10) {
+            write();
+            passMicros(10);
+        }
+        return asked;
     }
 
     private void write() {
@@ -80,6 +103,54 @@ class AckBatcherTest {
         requests.tell(WRITE);
         ackBatcher.onCommit(first);
         assertThat(asked).isEqualTo(2);
+    }
+
+    @Test
+    void anAnswerThatCoversLaterWritesSavesTheNextRound() {
+        write();
+        write();
+        ackBatcher.onCommit(log.offset());
+        assertThat(asked).isEqualTo(1);
+    }
+
+    @Test
+    void aNearbyReplicaHasOneRoundInFlightAlsoIfItIsBusyAtTimes() {
+        roundTrip(100);
+        roundTrip(5000);
+        assertThat(writeFor(5000)).isEqualTo(1);
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void aDistantReplicaHasSeveralRoundsInFlightButNotOneForEachWrite() {
+        roundTrip(2000);
+        assertThat(writeFor(2000)).isBetween(8, 17);
+    }
+
+    @Test
+    void theNumberOfRoundsInFlightIsLimitedAtAnyDistance() {
+        roundTrip(150_000);
+        assertThat(writeFor(150_000)).isBetween(32, 65);
+    }
+
+    @Test
+    void theLastWriteGetsItsRoundAlthoughNothingElseHappens() {
+        roundTrip(2000);
+        write();
+        write();
+        assertThat(asked).isEqualTo(1);
+        passMicros(250);
+        assertThat(asked).isEqualTo(2);
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void aRoundTripThatHasGrownForGoodReplacesTheShortestOne() {
+        roundTrip(100);
+        for (int i = 0; i < 2000; i++) {
+            roundTrip(2000);
+        }
+        assertThat(writeFor(2000)).isGreaterThan(1);
     }
 
     @Test
