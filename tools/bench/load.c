@@ -1,32 +1,29 @@
 /*
  * A client that sends GETs and SETs for random keys to a server or a cluster on 127.0.0.1, and notes how long each request takes.
  *
- *   load [-c CLIENTS] [-k KEYS] [-d VALUE_BYTES] [-s PERCENT_OF_SETS] [-p PIPELINE | -r RATE] [-f] [-o] [-v FILE] PORT
+ *   load [-c CLIENTS] [-k KEYS] [-d VALUE_BYTES] [-s PERCENT_OF_SETS] [-p PIPELINE | -r RATE] [-f] [-o] [-v FILE] [-b FILE] [-1]
+ *        [-u USER -a PASSWORD] PORT
  *
  *   -p  each client sends so many requests, and the next ones when all are answered
  *   -r  all clients together send so many requests a second, without waiting for replies. The time of a request begins when it was due.
  *       So a server that stops for a second is charged with all requests of this second
  *   -f  sets each key once, and ends
  *   -v  the file has VALUE_BYTES for each key. Without it, the values are random bytes
+ *   -b  each request is a random batch of this file instead: a line with its numbers of commands and of bytes, and then those bytes
+ *   -1  the clients share one connection to each node, and do not wait for each other, as the callers of Lettuce and ioredis do
  *   -o  the cluster has one shard, so MOVED names the owner of all slots. A node may end if it has no unanswered requests
  *
  * For each line on its standard input, it prints the requests that were answered since the previous line: the number of errors, and then
  * MICROSECONDS:COUNT for each time that occurred, rounded down by less than 1 %. At the end of its input, it waits for all replies and
  * prints a last line. It follows MOVED, and the time of a request includes that.
  */
-#define _GNU_SOURCE
-#include <arpa/inet.h>
-#include <errno.h>
+#include "support.h"
+
 #include <inttypes.h>
-#include <netinet/tcp.h>
 #include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/queue.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -38,11 +35,18 @@ enum {
     /* Each power of two has so many buckets. */
     STEP_BITS = 7, STEPS = 1 << STEP_BITS, BUCKETS = 64 * STEPS
 };
-static const int64_t SECOND = 1000000000;
+
+struct batch {
+    long commands, bytes;
+    char *text;
+};
 
 struct request {
     STAILQ_ENTRY(request) next;
     int64_t due;
+    int client;
+    /* If there is none, the request is a GET or a SET. */
+    const struct batch *batch;
     long key;
     /* -1 for a GET */
     int value_bytes;
@@ -50,7 +54,6 @@ struct request {
 
 struct connection {
     int socket;
-    int client;
     STAILQ_HEAD(, request) unanswered;
     char *output;
     size_t sent, written, capacity;
@@ -59,10 +62,13 @@ struct connection {
     int line_bytes;
     /* What is missing of a value, with its line end. */
     long skipped_bytes;
+    /* The replies to the first unanswered request that have arrived, less the missing elements of their arrays. */
+    long replies;
 };
 
 static long clients = 50, keys = 1000000, value_bytes = 64, set_percent = 25, pipeline = 1, rate;
-static bool fills, one_shard;
+static bool fills, one_shard, shares_connections;
+static const char *user = "default", *password;
 
 static int epoll;
 static int ports[NODES_MAX];
@@ -73,32 +79,8 @@ static bool ending;
 static uint64_t counts[BUCKETS];
 static char values[2 * VALUE_BYTES_MAX];
 static char *values_of_file;
-
-static _Noreturn void fail(const char *reason) {
-    fprintf(stderr, "load: %s\n", reason);
-    exit(1);
-}
-
-static int checked(int result, const char *call) {
-    if (result < 0) {
-        perror(call);
-        exit(1);
-    }
-    return result;
-}
-
-static void *allocated(void *memory) {
-    if (!memory) {
-        fail("out of memory");
-    }
-    return memory;
-}
-
-static int64_t now(void) {
-    struct timespec time;
-    clock_gettime(CLOCK_MONOTONIC, &time);
-    return time.tv_sec * SECOND + time.tv_nsec;
-}
+static struct batch *batches;
+static long batch_count;
 
 /* ---- times ---- */
 
@@ -137,15 +119,26 @@ static int node_at(int port) {
     fail("too many nodes");
 }
 
+static void log_in(int socket) {
+    char reply[LINE_BYTES];
+    checked(dprintf(socket, "AUTH %s %s\r\n", user, password), "write");
+    if (!checked(read(socket, reply, sizeof reply), "read") || reply[0] != '+') {
+        fail("the server refuses the login");
+    }
+}
+
+static struct connection *connections_of(int client) {
+    return connections[shares_connections ? 0 : client];
+}
+
 static struct connection *connection_of(int client, int node) {
-    struct connection *connection = &connections[client][node];
+    struct connection *connection = &connections_of(client)[node];
     if (!connection->socket) {
-        struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(ports[node]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-        connection->socket = checked(socket(AF_INET, SOCK_STREAM, 0), "socket");
-        connection->client = client;
+        connection->socket = connected_to(ports[node]);
         STAILQ_INIT(&connection->unanswered);
-        checked(setsockopt(connection->socket, IPPROTO_TCP, TCP_NODELAY, &(int) {1}, sizeof(int)), "setsockopt");
-        checked(connect(connection->socket, (struct sockaddr *) &address, sizeof address), "connect");
+        if (password) {
+            log_in(connection->socket);
+        }
         watch(EPOLL_CTL_ADD, connection->socket, EPOLLIN, connection);
     }
     return connection;
@@ -183,17 +176,19 @@ static int slot_of(const char *key) {
 }
 
 /* Adds a request to the output for the owner of its key, and returns this connection. */
-static struct connection *encode(int client, struct request *request) {
+static struct connection *encode(struct request *request) {
     char key[WORDS_BYTES];
     sprintf(key, "key:%012ld", request->key);
-    struct connection *connection = connection_of(client, ports[1] ? owners[slot_of(key)] : 0);
-    size_t needed = connection->written + WORDS_BYTES + value_bytes;
+    struct connection *connection = connection_of(request->client, ports[1] ? owners[slot_of(key)] : 0);
+    size_t needed = connection->written + (request->batch ? request->batch->bytes : WORDS_BYTES + value_bytes);
     if (needed > connection->capacity) {
         connection->capacity = 2 * needed;
         connection->output = allocated(realloc(connection->output, connection->capacity));
     }
     char *at = connection->output + connection->written;
-    if (request->value_bytes < 0) {
+    if (request->batch) {
+        at = mempcpy(at, request->batch->text, request->batch->bytes);
+    } else if (request->value_bytes < 0) {
         at += sprintf(at, "*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n", KEY_BYTES, key);
     } else {
         at += sprintf(at, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", KEY_BYTES, key, request->value_bytes);
@@ -208,18 +203,20 @@ static struct connection *encode(int client, struct request *request) {
 static struct connection *begin(int client, int64_t due) {
     struct request *request = allocated(malloc(sizeof *request));
     request->due = due;
+    request->client = client;
+    request->batch = batches ? &batches[random() % batch_count] : NULL;
     request->key = fills ? begun : random() % keys;
     request->value_bytes = fills || random() % 100 < set_percent ? value_bytes : -1;
     unanswered++;
     unanswered_of[client]++;
     begun++;
     ending |= fills && begun == keys;
-    return encode(client, request);
+    return encode(request);
 }
 
 static void flush_client(int client) {
     for (int node = 0; node < NODES_MAX && ports[node]; node++) {
-        flush(&connections[client][node]);
+        flush(&connections_of(client)[node]);
     }
 }
 
@@ -254,28 +251,37 @@ static int64_t send_due(int64_t start) {
 
 /* ---- replies ---- */
 
+/* Takes a reply, an element of one, or the header of an array. */
 static void answered(struct connection *connection) {
     struct request *request = STAILQ_FIRST(&connection->unanswered);
     if (!request) {
         fail("a reply without a request");
     }
-    STAILQ_REMOVE_HEAD(&connection->unanswered, next);
     if (connection->line[0] == '-') {
         unsigned slot, port;
-        if (sscanf(connection->line, "-MOVED %u %*[^:]:%u", &slot, &port) == 2 && slot < SLOTS) {
+        if (!request->batch && sscanf(connection->line, "-MOVED %u %*[^:]:%u", &slot, &port) == 2 && slot < SLOTS) {
             memset(one_shard ? owners : owners + slot, node_at(port), one_shard ? SLOTS : 1);
-            flush(encode(connection->client, request));
+            STAILQ_REMOVE_HEAD(&connection->unanswered, next);
+            flush(encode(request));
             return;
         }
         if (!errors++) {
             fprintf(stderr, "load: %s", connection->line);
         }
+    } else if (connection->line[0] == '*' && connection->line[1] != '-') {
+        connection->replies -= atol(connection->line + 1);
     }
+    if (++connection->replies < (request->batch ? request->batch->commands : 1)) {
+        return;
+    }
+    connection->replies = 0;
+    STAILQ_REMOVE_HEAD(&connection->unanswered, next);
     note((now() - request->due) / 1000);
+    int client = request->client;
     free(request);
     unanswered--;
-    if (!--unanswered_of[connection->client] && !rate) {
-        send_pipeline(connection->client);
+    if (!--unanswered_of[client] && !rate) {
+        send_pipeline(client);
     }
 }
 
@@ -336,9 +342,27 @@ static void read_values(const char *name) {
     fclose(file);
 }
 
+static void read_batches(const char *name) {
+    FILE *file = fopen(name, "rb");
+    for (struct batch batch; file && fscanf(file, "%ld %ld\n", &batch.commands, &batch.bytes) == 2; ) {
+        batch.text = allocated(malloc(batch.bytes));
+        if (fread(batch.text, batch.bytes, 1, file) != 1) {
+            fail("the file of batches is too short");
+        }
+        batches = allocated(reallocarray(batches, batch_count + 1, sizeof batch));
+        batches[batch_count++] = batch;
+    }
+    if (!batches) {
+        fail("the file of batches is missing or empty");
+    }
+    fclose(file);
+    /* Otherwise each run would repeat the keys of the previous one. */
+    srandom(getpid());
+}
+
 static void read_options(int count, char **arguments) {
     const char *file = NULL;
-    for (int option; (option = getopt(count, arguments, "c:k:d:s:p:r:fov:")) != -1; ) {
+    for (int option; (option = getopt(count, arguments, "c:k:d:s:p:r:fov:b:1u:a:")) != -1; ) {
         switch (option) {
             case 'c': clients = atol(optarg); break;
             case 'k': keys = atol(optarg); break;
@@ -349,6 +373,10 @@ static void read_options(int count, char **arguments) {
             case 'f': fills = true; break;
             case 'o': one_shard = true; break;
             case 'v': file = optarg; break;
+            case 'b': read_batches(optarg); break;
+            case '1': shares_connections = true; break;
+            case 'u': user = optarg; break;
+            case 'a': password = optarg; break;
             default: exit(2);
         }
     }
@@ -380,10 +408,8 @@ int main(int count, char **arguments) {
         send_pipeline(client);
     }
     for (int64_t start = now(); !ending || unanswered; ) {
-        int64_t nanos = rate ? send_due(start) : SECOND;
         struct epoll_event events[EVENTS_MAX];
-        int ready = epoll_pwait2(epoll, events, EVENTS_MAX, &(struct timespec) {nanos / SECOND, nanos % SECOND}, NULL);
-        checked(ready < 0 && errno == EINTR ? 0 : ready, "epoll_pwait2");
+        int ready = await_events(epoll, events, EVENTS_MAX, rate ? send_due(start) : SECOND);
         for (int i = 0; i < ready; i++) {
             if (!events[i].data.ptr) {
                 read_input();

@@ -10,30 +10,30 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 @functools.cache
-def client():
-    program = HERE.parents[1] / "target/bench-load"
+def compiled(name):
+    """The program of a C file in this folder."""
+    program = HERE.parents[1] / f"target/bench-{name}"
     program.parent.mkdir(exist_ok=True)
-    subprocess.run(["cc", "-O2", "-Wall", "-Werror", "-o", program, HERE / "load.c"], check=True)
+    subprocess.run(["cc", "-O2", "-Wall", "-Werror", "-o", program, HERE / f"{name}.c"], check=True)
     return program
 
 
 class Waits(collections.Counter):
     """How long requests took: their number for each time in microseconds."""
 
-    def percentiles_ms(self):
-        """p99, p99.9, p99.99 and the longest time."""
+    def percentiles_ms(self, shares=(0.99, 0.999, 0.9999, 1)):
+        """By default p99, p99.9, p99.99 and the longest time."""
         times = sorted(self)
         reached = list(itertools.accumulate(self[micros] for micros in times))
-        return [next(micros for micros, count in zip(times, reached) if count >= share * reached[-1]) / 1000
-                for share in (0.99, 0.999, 0.9999, 1)]
+        return [next(micros for micros, count in zip(times, reached) if count >= share * reached[-1]) / 1000 for share in shares]
 
 
 class Load:
     """Clients that run until `end`. The stack ends them after a failure. An error reply ends the script."""
 
-    def __init__(self, stack, node, flags):
+    def __init__(self, stack, node, flags, port=None):
         self.process = stack.enter_context(subprocess.Popen(
-            [client(), *flags.split(), str(node.port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+            [compiled("load"), *flags.split(), str(port or node.port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         stack.callback(self.process.kill)
 
     def lap(self, seconds=0):

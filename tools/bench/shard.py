@@ -2,16 +2,21 @@
 import http.client
 import json
 import os
+import subprocess
 
+from load import compiled
 from nodes import SLOTS, Node, wait_until
-from processes import thread_times
+from processes import listens, thread_times
+from workloads import SCRIPTS
 
-LOGIN = "AUTH app password"
-USER, RIGHTS = "ACL SETUSER app on >password &* +@all", "-@admin ~cache:* ~app:*"
+NAME, PASSWORD = "app", "password"
+LOGIN = f"AUTH {NAME} {PASSWORD}"
+USER, RIGHTS = f"ACL SETUSER {NAME} on >{PASSWORD} &* +@all", "-@admin ~cache:* ~app:*"
 LIMIT = ["--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"]
 CLUSTER = ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"]
 # The ports of a shard, counted from the primary's.
-REPLICA, TLS, STANDALONE, METRICS, PORTS = range(1, 6)
+REPLICA, TLS, STANDALONE, METRICS, RELAY, PORTS = range(1, 7)
+BUS_OFFSET = 10_000
 # What redis_exporter asks a server for each scrape.
 EXPORTER = ["CONFIG GET *", "INFO ALL", "CLUSTER INFO", "LATENCY LATEST", "LATENCY HISTOGRAM", "SLOWLOG LEN", "SLOWLOG GET 1"]
 
@@ -22,8 +27,8 @@ class Shard:
     Each of the further ports gets a node of the same cluster without slots, which receives only published messages.
     """
 
-    def __init__(self, stack, program, port, tls_directives, single, further_ports=()):
-        common = [] if single else [*CLUSTER, *LIMIT]
+    def __init__(self, stack, program, port, tls_directives, single, further_ports=(), directives=()):
+        common = [*directives] if single else [*CLUSTER, *LIMIT, *directives]
         tls = ["--tls-port", str(port + TLS), *tls_directives] if tls_directives else []
         self.primary = Node(stack, program, port, *common, *tls, cores="0")
         self.replica = None if single else Node(stack, program, port + REPLICA, *common, cores="0")
@@ -40,6 +45,8 @@ class Shard:
                     os.sched_setaffinity(int(thread), {0, 1})
         for node in self.nodes:
             node.await_rehearsal()
+        for text in SCRIPTS.values():
+            self.primary.ask("SCRIPT", "LOAD", json.dumps(text))
 
     def _form(self):
         self.primary.ask("CLUSTER ADDSLOTSRANGE 0", SLOTS - 1)
@@ -58,6 +65,20 @@ class Shard:
     def open_port(self, stack, directive, offset):
         self.configure(stack, {directive: self.primary.port + offset}, [self.primary])
         return self.primary.port + offset
+
+    def move_replica_away(self, stack, round_trip_ms):
+        """Leads the replication link through a relay that delays it, until the stack ends. The cluster bus keeps its direct links."""
+        def await_link(port):
+            wait_until(lambda: self.replica.ask("ROLE")[2:4] == [port, "connected"], f"the replica is connected to port {port}")
+
+        port = self.primary.port + RELAY
+        relay = stack.enter_context(subprocess.Popen([compiled("relay"), str(port), str(self.primary.port), f"{round_trip_ms * 1000:.0f}"]))
+        stack.callback(relay.kill)
+        if not listens(relay, port):
+            raise SystemExit(f"the relay on port {port} does not start")
+        stack.push(lambda failure, *_: None if failure else await_link(self.primary.port))
+        self.configure(stack, {"cluster-announce-bus-port": self.primary.port + BUS_OFFSET, "cluster-announce-port": port}, [self.primary])
+        await_link(port)
 
     def scraper(self, stack):
         """A function that fetches the primary's metrics: from Granary's port, or as an exporter does."""

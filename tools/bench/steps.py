@@ -6,6 +6,7 @@ import shlex
 FIRST_NUMBER = 10 ** 11
 NUMBER = re.compile(r"KEY(?!S)|ANY|STEP|DIGITS")
 PING, PONG = b"*1\r\n$4\r\nPING\r\n", b"+PONG\r\n"
+WAIT = b"*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n0\r\n"
 
 
 def encode(words):
@@ -51,3 +52,7 @@ class Mix(Steps):
         steps = [step for kind in self.kinds for step in kind.take(count // len(self.kinds) + 1)]
         random.shuffle(steps)
         return steps[:count]
+
+
+def steps_of(row):
+    return (Mix if isinstance(row.step, list) else Steps)(row.step, row.keys)

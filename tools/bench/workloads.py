@@ -1,4 +1,4 @@
-"""What tools/bench/commands sends: the rows of its tables.
+"""What tools/bench/commands and tools/bench/confirmed send: the rows of their tables.
 
 Requests are written as in a shell, with a semicolon between two of them. Four words stand for numbers of twelve digits: KEY for one of
 the row's keys, the same in all requests of a step; ANY for another of them at each use; STEP for the number of the step; DIGITS for any.
@@ -33,6 +33,11 @@ class Row:
     warms_alone: bool = False   # the setting has code that runs once for all clients that are ready
     waits: bool = False         # the clients of other servers end each pipeline with WAIT
     in_vain: bool = False       # the writes change nothing, so the row counts in no mean
+    # only for tools/bench/confirmed
+    shares_connection: bool = False     # the clients are independent callers on one connection
+    rate: int = 0               # all clients together send so many steps a second, without waiting for replies
+    beside: "Row | None" = None     # further clients, whose steps are neither counted nor timed
+    in_bulk: bool = False       # redis-cli --pipe sends the step once for each KEY
 
 
 SCRIPTS = {}
@@ -254,3 +259,24 @@ TABLES = {
         common("Granary: strong consistency; Valkey: WAIT", of_granary=PROMISE, waits=True),
     ],
 }
+
+
+def sets(name, **options):
+    return Row(name, SET, SET, **{"keys": 100_000, "clients": 50, "pipeline": 1, "waits": True} | options)
+
+
+CONFIRMED = [
+    sets("SET, 1 client", clients=1),
+    sets("SET, 50 clients"),
+    sets("SET, 50 clients, pipeline 16", pipeline=16),
+    sets("SET, 50 callers on one connection", shares_connection=True),
+    # The rates are fixed, so that the reads meet the same load with and without strong consistency. The writers have their own
+    # connections, because a reply never overtakes an earlier one.
+    Row("90 % reads at the standalone port", "GET app:page:KEY", f"SET app:page:KEY {VALUE}", keys=20_000, clients=50, pipeline=1,
+        standalone=True, rate=9000, beside=sets("writers", rate=1000)),
+    *(dataclasses.replace(row, name=f"mix: {row.name}", waits=True) for row in TABLES["mixes"]),
+    # The workers outnumber the producers, so they keep up, and most jobs wake one. Their timeout ends a turn.
+    Row("job queue", f"MULTI ; SADD app:{{queue}}:all default ; LPUSH app:{{queue}}:default {JOB} ; EXEC", keys=1, clients=10, pipeline=1,
+        waits=True, beside=Row("workers", "BRPOP app:{queue}:urgent app:{queue}:default 0.1", keys=1, clients=40, pipeline=1, waits=True)),
+    Row("bulk load", SET, waits=True, in_bulk=True),
+]
