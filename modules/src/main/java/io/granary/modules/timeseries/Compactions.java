@@ -107,6 +107,9 @@ final class Compactions {
     static void changed(SlotCall call, SeriesEditor series, @Nullable String event) {
         SlotStore store = call.store();
         store.changed(store.memory(), store.keyOffset(series.record()), store.keyLength(series.record()), event);
+        if (call.recording()) {
+            call.effects().anyKey();
+        }
     }
 
     /**

@@ -99,7 +99,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         openNanos = clock.nanos();
         history.onDropped(this::dataReplaced);
         history.onMore(this::streamed);
-        history.forFiles().onAdvance(this::wake);
+        history.forFiles().onAdvance(this::holdEnded);
         snapshots.onEnd(this::wake);
         settings.onEnabled(this::enabledChanged);
         settings.onSync(state::progressed);
@@ -129,6 +129,14 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private void dataReplaced() {
         state.dataReplaced();
         rewrites.abort();
+    }
+
+    /** Clients may wait for the part of the log that a pop has held back. */
+    private void holdEnded() {
+        ActiveAof now = active;
+        if (now != null) {
+            now.writer().unpark();
+        }
     }
 
     private void wake() {

@@ -257,7 +257,7 @@ final class LogWriter implements AutoCloseable {
     /** Called by an event loop whose clients wait until their changes are in the file. */
     void hurry() {
         LogCopy now = current;
-        if (now != null && next == null && now.behind() == 0) {
+        if (now != null && next == null && now.behind() == 0 && (settings.sync() != Sync.ALWAYS || isDurable(log.offset()))) {
             return;
         }
         boolean done = false;
@@ -278,7 +278,8 @@ final class LogWriter implements AutoCloseable {
         }
     }
 
-    private void unpark() {
+    /** As {@link #wake}, but also ends the pause after a write. */
+    void unpark() {
         LockSupport.unpark(thread);
     }
 

@@ -48,7 +48,7 @@ public final class ReplyQueue {
     void add(WithheldReplies replies) {
         if (!replies.queued) {
             replies.queued = true;
-            (!replies.needConfirmation() ? readers : replies.outlastTimeouts() ? outlasting : waiting).add(replies);
+            queueOf(replies).add(replies);
             waits = waits + (replies.needConfirmation() ? 1 : 0);
         }
         EventLoop own = replies.session().channel().eventLoop();
@@ -61,6 +61,10 @@ public final class ReplyQueue {
             // The log became safe just now, before the gate could see this client in the queue.
             wake();
         }
+    }
+
+    private Queue<WithheldReplies> queueOf(WithheldReplies replies) {
+        return !replies.needConfirmation() ? readers : replies.outlastTimeouts() ? outlasting : waiting;
     }
 
     /** Makes the log safe up to its end soon, because replies wait for that. On the event loop. */
@@ -126,7 +130,8 @@ public final class ReplyQueue {
         for (WithheldReplies first = queue.peek(); first != null; first = queue.peek()) {
             // otherwise the client is gone, or the end of a wait for the lease has released them
             boolean withheld = first.session().withheld().beginsWith(first);
-            if (withheld && !isSettled(first) && gate.verdict(first) instanceof ReplyGate.Verdict.Wait) {
+            // a later write of the client may have made them outlast timeouts
+            if (withheld && queueOf(first) == queue && !isSettled(first)) {
                 return;
             }
             queue.remove();
@@ -139,7 +144,10 @@ public final class ReplyQueue {
 
     /** Whether the replies no longer wait for the log. They may still wait for the lease. */
     private boolean isSettled(WithheldReplies replies) {
-        return !replies.needConfirmation() ? gate.isSettledForReads(replies.term(), replies.offset())
-                : replies.outlastTimeouts() ? gate.isSafe(replies.offset()) : gate.isSettled(replies.term(), replies.offset());
+        if (!replies.needConfirmation()) {
+            return gate.isSettledForReads(replies.term(), replies.offset());
+        }
+        return replies.outlastTimeouts() ? gate.isSafe(replies.offset()) || !(gate.verdict(replies) instanceof ReplyGate.Verdict.Wait)
+                : gate.isSettled(replies.term(), replies.offset());
     }
 }

@@ -44,23 +44,39 @@ public final class SessionReplies {
         }
         session.answers().clear();
         if (size > 0) {
-            if (session.follower() != null) {
-                disconnectReplica();
-            } else {
-                closeIfOverLimit(size > ClientSession.FREE_REPLY_BYTES ? size : 0, false);
-            }
-            if (session.dropsReplies()) {
-                replies.rewind(0);
-            } else {
-                session.countSent(size);
-                output.send(replies, mayWait);
-                sent(size);
-            }
-            replies.reuse();
+            deliver(mayWait);
         }
-        if (pops.holdsLog() && !suspension.withholds()) {
+        if (pops.holdsLog() && suspension.withholds()) {
+            pops.withheld();
+        } else if (pops.holdsLog()) {
             pops.sent();
         }
+    }
+
+    private void deliver(boolean mayWait) {
+        ReplyBuffer replies = buffers.replies();
+        long size = replies.size();
+        if (admits(size)) {
+            output.send(replies, mayWait);
+            sent(size);
+        } else {
+            replies.rewind(0);
+        }
+        replies.reuse();
+    }
+
+    /** Whether the client gets so many further bytes of replies, which then count as sent. */
+    private boolean admits(long size) {
+        if (session.follower() != null) {
+            disconnectReplica();
+        } else {
+            closeIfOverLimit(size > ClientSession.FREE_REPLY_BYTES ? size : 0, false);
+        }
+        if (session.dropsReplies()) {
+            return false;
+        }
+        session.countSent(size);
+        return true;
     }
 
     /** A replica would read replies as a part of the replication log. */
@@ -74,34 +90,30 @@ public final class SessionReplies {
 
     /** Collects replies that were withheld in the event loop's reply buffer, so that those of many batches leave together. */
     void stage(WithheldReplies replies) {
+        session.active();
         buffers.writer().raw(replies.head());
         if (replies.haveChunks()) {
-            long bytes = buffers.replies().size() + replies.bytes() - replies.head().length;
-            count(bytes);
-            output.send(buffers.replies(), replies);
-            sent(bytes);
+            long size = buffers.replies().size() + replies.bytes() - replies.head().length;
+            session.contribution().countState();
+            if (admits(size)) {
+                output.send(buffers.replies(), replies);
+                sent(size);
+            } else {
+                replies.release();
+                buffers.replies().rewind(0);
+            }
         }
     }
 
     /** Sends the collected replies. */
     void sendStaged() {
-        ReplyBuffer replies = buffers.replies();
-        long bytes = replies.size();
-        if (bytes > 0) {
-            count(bytes);
-            output.send(replies, false);
-            replies.reuse();
-            sent(bytes);
+        if (buffers.replies().size() > 0) {
+            session.contribution().countState();
+            deliver(false);
         }
         if (session.withheld().isEmpty()) {
             session.popReplies().sent();
         }
-    }
-
-    private void count(long releasedBytes) {
-        session.active();
-        session.contribution().countState();
-        session.countSent(releasedBytes);
     }
 
     /** A client that is {@link #draining} may still send requests, because some clients read only after a whole pipeline. */

@@ -21,6 +21,8 @@ final class WithheldQueue {
     private final ReplyBatch answers;
     private volatile @Nullable WithheldReplies first;
     private @Nullable WithheldReplies last;
+    /** The last batch whose requests may have changed anything. */
+    private @Nullable WithheldReplies lastWithEffects;
     private volatile long bytes;
     private long highestOffset;
     /** Whether further requests wait until the queue is empty. */
@@ -38,6 +40,11 @@ final class WithheldQueue {
 
     boolean beginsWith(WithheldReplies replies) {
         return first == replies;
+    }
+
+    /** Whether a request that has not got its reply may have changed anything. */
+    boolean hasEffects() {
+        return lastWithEffects != null;
     }
 
     /** From any thread. */
@@ -60,6 +67,7 @@ final class WithheldQueue {
         WithheldReplies batch = needVerdict ? append(new WithheldReplies(session, answers)) : tail();
         bytes = bytes + replies.size();
         batch.take(replies);
+        lastWithEffects = answers.isRepeatable() ? lastWithEffects : batch;
         highestOffset = Math.max(highestOffset, batch.offset());
         applyLimits();
         if (batch == first) {
@@ -96,6 +104,7 @@ final class WithheldQueue {
         batch.next = null;
         bytes = bytes - batch.bytes();
         answers.queue().countBatches(-1);
+        lastWithEffects = batch == lastWithEffects ? null : lastWithEffects;
         if (batch == last) {
             last = null;
             highestOffset = 0;
@@ -155,16 +164,20 @@ final class WithheldQueue {
     /**
      * Replaces each reply by the error. If the client has turned off some replies, it could not tell which requests the errors belong to,
      * so its connection is closed instead. The connection of a client of the standalone server is also closed: to this client, the server
-     * has failed. So is that of a reader with a cache, which may miss an invalidation.
+     * has failed. So is that of a reader with a cache, which may miss an invalidation; but it first learns the outcome of later writes.
      */
     private void refuse(WithheldReplies refused, String error) {
         boolean repeatable = refused.areRepeatable();
-        if (refused.answerEachRequest() && !session.standalone() && !(repeatable && session.tracking() != null)) {
-            refused.refuse(session.writer(), repeatable ? Unconfirmed.READ : error, session.statistics());
-        } else {
+        boolean cached = repeatable && session.tracking() != null;
+        if (!refused.answerEachRequest() || session.standalone() || (cached && !hasEffects())) {
             refused.release();
             session.replies().sendStaged();
             session.abort();
+            return;
+        }
+        refused.refuse(session.writer(), repeatable ? Unconfirmed.READ : error, session.statistics());
+        if (cached) {
+            session.closeAfterReply();
         }
     }
 

@@ -96,11 +96,11 @@ final class WithheldReplies {
     }
 
     /**
-     * Whether they wait for as long as their writes can still be confirmed. A client of the standalone port knows no error that says that
-     * a write has run, and the reply may be the only copy of a job.
+     * Whether they wait for as long as they can still be confirmed, because they or later replies belong to writes. A client of the
+     * standalone port knows no error that says that a write has run, and the reply may be the only copy of a job.
      */
     boolean outlastTimeouts() {
-        return session.standalone() && !repeatable;
+        return session.standalone() && session.withheld().hasEffects();
     }
 
     /** The end of the last change in the replication log that the replies acknowledge or show. */

@@ -53,7 +53,7 @@ final class AddedCommands {
             if (command.is(CommandFlag.WRITE) && call.recording()) {
                 call.recordChanges();
                 // the command of the client may be refused, and then sets no slot itself
-                call.effects().slot(outer.store().slot()).anyKey();
+                call.effects().slot(outer.store().slot());
             }
             return InternalRequests.takeReply(replies);
         } catch (CommandException refusal) {

@@ -295,7 +295,8 @@ final class Admission {
             return null;
         }
         if (lease.abandoned()) {
-            return needsNoLease(unit.command().flagBits()) && services.hasNoSuccessor() ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
+            boolean isFinal = needsNoLease(unit.command().flagBits()) && services.hasNoSuccessor();
+            return isFinal ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
         }
         return (writes ? lease.suspends(session) : lease.suspendsRead(session)) ? Verdict.Wait.FOR_RESUME : null;
     }

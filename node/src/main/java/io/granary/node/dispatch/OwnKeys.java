@@ -33,12 +33,16 @@ final class OwnKeys implements KeyVisitor {
         if (REACHING.contains(command.group()) || (command.group() == Group.GENERIC && command.movableKeys())) {
             return false;
         }
-        if (command.hasOneKey()) {
+        if (command.group() == Group.PUBSUB) {
+            return true;
+        }
+        if (command.firstKey() > 0 && command.lastKey() == command.firstKey() && !command.movableKeys()) {
             return found.add(unit.hash());
         }
         request = unit.request();
         complete = true;
-        return (command.keys(request, this) > 0 && complete) || command.group() == Group.PUBSUB;
+        // a very long request has dropped its arguments after it has run
+        return request.count() > 0 && command.keys(request, this) > 0 && complete;
     }
 
     KeyHashes found() {

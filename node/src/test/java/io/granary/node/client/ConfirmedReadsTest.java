@@ -1,6 +1,7 @@
 package io.granary.node.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.LoopFixture.Peer;
@@ -140,6 +141,23 @@ class ConfirmedReadsTest {
     void aWriteOfVeryManyKeysCountsForItsWholeSlot() {
         writeUnconfirmed(IntStream.range(0, 2000).mapToObj(i -> "{a}" + i + " x").collect(Collectors.joining(" ", "MSET ", "")));
         assertWaitsForReplicas("GET {a}1999");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"BITFIELD {a}1, GET u8 0", "PFMERGE {a}1, {a}1", "MGET {a}1, {a}1"})
+    void aRequestWithVeryManyArgumentsWaitsForItsKeys(String start, String repeated) {
+        writeUnconfirmed("SET {a}1 x");
+        assertWaitsForReplicas(start + (" " + repeated).repeat(1100));
+    }
+
+    @Test
+    void aKeyThatAReadFindsExpiredDelaysNoReadOfAnotherKey() {
+        write("SET {a}other 1\r\nSET {a}expiring x PX 1");
+        Peer reader = loop.connect();
+        await().pollInSameThread().until(() -> reader.send("EXISTS {a}expiring\r\n").isEmpty());
+
+        assertThat(client.send("GET {a}other\r\n")).isEqualTo(ONE);
+        assertWaitsForReplicas("GET {a}expiring");
     }
 
     @Test

@@ -131,6 +131,17 @@ class PopDeliveryTest {
     }
 
     @Test
+    void aPopThatBlocksBehindAReplyForAHangingDiskDoesNotHoldUpTheReplicas() throws BadValueException {
+        configure("at-most-once", false);
+        assertThat(send("SET a 1") + send("BLPOP empty 0")).isEmpty();
+        loop.connect().send("SET b 1\r\n");
+        worker.channel().advanceTimeBy(1, TimeUnit.SECONDS);
+
+        assertThat(worker.received()).isEmpty();
+        assertThat(log.forReplicas().end()).isEqualTo(log.offset());
+    }
+
+    @Test
     void aSlowClientGetsNoFurtherJobAndDoesNotHoldUpTheLog() {
         socketFull = true;
         send("LPOP list");

@@ -160,6 +160,22 @@ class LinearizableReadsTest {
         }
     }
 
+    @Simulated
+    @Tag("system")
+    void aReadAtTheStandalonePortOutlastsTheTimeoutIfAWriteHasRunBehindIt() {
+        int port = StandalonePorts.open(primary.embedded());
+        try (Connection writer = Connection.raw(port); Connection shared = Connection.raw(port)) {
+            writer.cli("RPUSH", "jobs", "job");
+            cluster.cut(primary, replica);
+            assertThat(writer.request("SET", "k", "new").isSilent(20)).isTrue();
+            assertThat(shared.request("GET", "k").isSilent(20)).isTrue();
+            assertThat(shared.request("LPOP", "jobs").isSilent(5000)).isTrue();
+
+            cluster.heal();
+            assertThat(List.of(shared.reply(), shared.reply())).containsExactly("\"new\"", "\"job\"");
+        }
+    }
+
     private static void assertWaits(int port, String... read) {
         try (Connection reader = Connection.raw(port)) {
             assertThat(reader.request(read).isSilent(100)).as("%s waits", List.of(read)).isTrue();

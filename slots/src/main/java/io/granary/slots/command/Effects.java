@@ -190,12 +190,15 @@ public final class Effects implements AutoCloseable {
 
     /** Notes that the requests from the index {@code first} on change no other keys than these. */
     public void changesOnly(int first, KeyHashes changed) {
-        keyed = keyed == first && keys.addAll(changed) ? count : -1;
+        keyed = keyed >= first && keys.addAll(changed) ? count : -1;
     }
 
-    /** Notes that the only request changes no other key than the one with this hash. */
-    public void changesOnly(long hash) {
-        keyed = count == 1 && keys.add(hash) ? count : -1;
+    /** Notes that the last request changes no other key than the one with this hash. */
+    public Effects changesOnly(long hash) {
+        if (keyed == count - 1 && keys.add(hash)) {
+            keyed = count;
+        }
+        return this;
     }
 
     /** Notes that a command of the unit may have changed any key of its slot. */

@@ -185,7 +185,7 @@ public abstract class KeyLookup extends CallChanges {
         if (recording()) {
             effects().deletion(
                     keys.database(), settings.lazyExpire(), keys.memory(), keys.keyOffset(record), keys.keyLength(record))
-                    .slot(keys.slot());
+                    .slot(keys.slot()).changesOnly(hash);
         }
         keys.expireNow(record, hash);
     }

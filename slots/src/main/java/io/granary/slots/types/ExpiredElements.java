@@ -228,7 +228,7 @@ public final class ExpiredElements {
                 if (log.active()) {
                     // one request for each element, because several requests in one piece would become a transaction
                     log.append(effects.request(store.database(), 3).arg(removal.command).argCopy(key, 0, keyLength)
-                            .argCopy(element).slot(store.slot()));
+                            .argCopy(element).slot(store.slot()).changesOnly(value.hash()));
                     effects.clear();
                 }
                 store.expiredField();

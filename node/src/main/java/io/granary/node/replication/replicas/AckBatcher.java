@@ -33,6 +33,8 @@ final class AckBatcher {
     private final Timer timer;
     private final Runnable onTimer = this::onTimer;
 
+    @GuardedBy("this")
+    private boolean active;
     /** The end of the last round in flight; 0 if there is none. */
     @GuardedBy("this")
     private long lastEnd;
@@ -61,6 +63,13 @@ final class AckBatcher {
         this.sendSoon = sendSoon;
         this.clock = clock;
         this.timer = timer;
+    }
+
+    /** Sets whether this node is a primary with a write quorum. The offsets of an earlier time as primary mean nothing. */
+    synchronized void active(boolean on) {
+        active = on;
+        lastEnd = 0;
+        timedEnd = 0;
     }
 
     /** Called when replies may have started to wait for the end of the log. From any thread that holds no lock. */
@@ -110,7 +119,7 @@ final class AckBatcher {
     }
 
     private synchronized boolean beginIfDue() {
-        if (requests.askedOffset() >= requests.offset()) {
+        if (!active || requests.askedOffset() >= requests.offset()) {
             return false;
         }
         long now = clock.nanos();

@@ -252,6 +252,7 @@ public final class WriteQuorumGate implements QuorumContext {
                 stuck = false;
                 holding = false;
                 active = true;
+                ackBatcher.active(true);
                 gate.get().onWaitingForReplicas(ackBatcher::waiting);
             }
             InSyncState state = inSync.get();
@@ -301,6 +302,7 @@ public final class WriteQuorumGate implements QuorumContext {
     private void end() {
         if (active) {
             active = false;
+            ackBatcher.active(false);
             gate.get().onWaitingForReplicas(() -> { });
             onCommit(Long.MAX_VALUE);
             confirmations.clear();

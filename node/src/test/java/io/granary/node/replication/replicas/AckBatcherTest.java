@@ -70,6 +70,7 @@ class AckBatcherTest {
     @BeforeEach
     void begin() {
         log.activate(ID);
+        ackBatcher.active(true);
     }
 
     @AfterEach
@@ -142,6 +143,17 @@ class AckBatcherTest {
         passMicros(250);
         assertThat(asked).isEqualTo(2);
         assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void noRoundBeginsAfterTheEndOfTheWriteQuorum() {
+        roundTrip(2000);
+        write();
+        write();
+        long end = log.offset();
+        ackBatcher.active(false);
+        passMicros(250);
+        assertThat(log.offset()).isEqualTo(end);
     }
 
     @Test
