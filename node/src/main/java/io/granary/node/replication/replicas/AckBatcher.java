@@ -15,9 +15,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class AckBatcher {
 
-    /** The least time between two rounds that are in flight together. */
+    /** So many rounds share a round trip, as far as the time between two of them stays within the next two limits. */
+    private static final int ROUNDS_PER_ROUND_TRIP = 8;
     private static final long PACE_NANOS_MIN = TimeUnit.MICROSECONDS.toNanos(200);
-    private static final int ROUNDS_MAX = 64;
+    private static final long PACE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** Up to this round trip, one round is in flight. */
     private static final long NEARBY_NANOS = 2 * PACE_NANOS_MIN;
@@ -144,7 +145,7 @@ final class AckBatcher {
         if (roundTripNanos <= NEARBY_NANOS) {
             return sinceLastNanos <= TIMEOUT_NANOS;
         }
-        long restNanos = Math.clamp(roundTripNanos / ROUNDS_MAX, PACE_NANOS_MIN, TIMEOUT_NANOS) - sinceLastNanos;
+        long restNanos = Math.clamp(roundTripNanos / ROUNDS_PER_ROUND_TRIP, PACE_NANOS_MIN, PACE_NANOS_MAX) - sinceLastNanos;
         if (restNanos > 0 && !timerSet) {
             timerSet = true;
             timer.after(restNanos, onTimer);

@@ -125,13 +125,13 @@ class AckBatcherTest {
     @Test
     void aDistantReplicaHasSeveralRoundsInFlightButNotOneForEachWrite() {
         roundTrip(2000);
-        assertThat(writeFor(2000)).isBetween(8, 17);
+        assertThat(writeFor(2000)).isBetween(8, 9);
     }
 
     @Test
-    void theNumberOfRoundsInFlightIsLimitedAtAnyDistance() {
+    void atAnyDistanceAWriteWaitsTwoMillisecondsForItsRoundAtMost() {
         roundTrip(150_000);
-        assertThat(writeFor(150_000)).isBetween(32, 65);
+        assertThat(writeFor(150_000)).isBetween(75, 76);
     }
 
     @Test
