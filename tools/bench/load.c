@@ -1,7 +1,7 @@
 /*
  * A client that sends GETs and SETs for random keys to a server or a cluster on 127.0.0.1, and notes how long each request takes.
  *
- *   load [-c CLIENTS] [-k KEYS] [-d VALUE_BYTES] [-s PERCENT_OF_SETS] [-p PIPELINE | -r RATE] [-f] [-o] [-v FILE] [-b FILE] [-1]
+ *   load [-c CLIENTS] [-k KEYS] [-d VALUE_BYTES] [-s PERCENT_OF_SETS] [-p PIPELINE | -r RATE] [-f] [-o] [-v FILE] [-b FILE] [-1 | -n]
  *        [-u USER -a PASSWORD] PORT
  *
  *   -p  each client sends so many requests, and the next ones when all are answered
@@ -11,6 +11,7 @@
  *   -v  the file has VALUE_BYTES for each key. Without it, the values are random bytes
  *   -b  each request is a random batch of this file instead: a line with its numbers of commands and of bytes, and then those bytes
  *   -1  the clients share one connection to each node, and do not wait for each other, as the callers of Lettuce and ioredis do
+ *   -n  a client closes its connection when all its requests are answered
  *   -o  the cluster has one shard, so MOVED names the owner of all slots. A node may end if it has no unanswered requests
  *
  * For each line on its standard input, it prints the requests that were answered since the previous line: the number of errors, and then
@@ -67,7 +68,7 @@ struct connection {
 };
 
 static long clients = 50, keys = 1000000, value_bytes = 64, set_percent = 25, pipeline = 1, rate;
-static bool fills, one_shard, shares_connections;
+static bool fills, one_shard, shares_connections, reconnects;
 static const char *user = "default", *password;
 
 static int epoll;
@@ -142,6 +143,11 @@ static struct connection *connection_of(int client, int node) {
         watch(EPOLL_CTL_ADD, connection->socket, EPOLLIN, connection);
     }
     return connection;
+}
+
+static void disconnect(struct connection *connection) {
+    close(connection->socket);
+    connection->socket = 0;
 }
 
 static void flush(struct connection *connection) {
@@ -280,7 +286,13 @@ static void answered(struct connection *connection) {
     int client = request->client;
     free(request);
     unanswered--;
-    if (!--unanswered_of[client] && !rate) {
+    if (--unanswered_of[client]) {
+        return;
+    }
+    if (reconnects) {
+        disconnect(connection);
+    }
+    if (!rate) {
         send_pipeline(client);
     }
 }
@@ -292,8 +304,7 @@ static void receive(struct connection *connection) {
         if (!one_shard || !STAILQ_EMPTY(&connection->unanswered)) {
             fail("the server has closed a connection");
         }
-        close(connection->socket);
-        connection->socket = 0;
+        disconnect(connection);
     }
     for (long at = 0; at < bytes; ) {
         if (connection->skipped_bytes) {
@@ -362,7 +373,7 @@ static void read_batches(const char *name) {
 
 static void read_options(int count, char **arguments) {
     const char *file = NULL;
-    for (int option; (option = getopt(count, arguments, "c:k:d:s:p:r:fov:b:1u:a:")) != -1; ) {
+    for (int option; (option = getopt(count, arguments, "c:k:d:s:p:r:fov:b:1nu:a:")) != -1; ) {
         switch (option) {
             case 'c': clients = atol(optarg); break;
             case 'k': keys = atol(optarg); break;
@@ -375,6 +386,7 @@ static void read_options(int count, char **arguments) {
             case 'v': file = optarg; break;
             case 'b': read_batches(optarg); break;
             case '1': shares_connections = true; break;
+            case 'n': reconnects = true; break;
             case 'u': user = optarg; break;
             case 'a': password = optarg; break;
             default: exit(2);

@@ -1,10 +1,12 @@
-"""The clients of load.c, and the times that they report."""
+"""The clients of load.c, the times that they report, and the relay of relay.c."""
 import collections
 import functools
 import itertools
 import pathlib
 import subprocess
 import time
+
+from processes import listens
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -53,6 +55,15 @@ class Load:
         if errors != "0":
             raise SystemExit(f"{errors} requests have failed")
         return Waits({int(micros): int(count) for micros, count in (each.split(":") for each in times)})
+
+
+def relay(stack, port, target_port, round_trip_ms):
+    """Starts a relay, and returns its process. The stack ends it."""
+    process = stack.enter_context(subprocess.Popen([compiled("relay"), str(port), str(target_port), f"{round_trip_ms * 1000:.0f}"]))
+    stack.callback(process.kill)
+    if not listens(process, port):
+        raise SystemExit(f"the relay on port {port} does not start")
+    return process
 
 
 def fill(stack, node, keys):

@@ -1,4 +1,5 @@
 """What Linux tells about the process of a server."""
+import collections
 import contextlib
 import functools
 import os
@@ -25,6 +26,28 @@ def thread_times(pid, apart=("Compiler",)):
             name = (task / "comm").read_text()
             times[task.name, any(word in name for word in apart)] = int((task / "schedstat").read_text().split()[0])
     return times
+
+
+class Spending(collections.namedtuple("Spending", "nanos compiling_nanos seconds result")):
+    def compilers_rest(self):
+        """Whether they took less than a twentieth of the time."""
+        return self.compiling_nanos / 1e9 < self.seconds / 20
+
+
+def spending(processes, work):
+    """For how long each process runs during some work without its compilers, and all compilers; the work's duration and its result."""
+    before = [thread_times(process.pid) for process in processes]
+    begun = time.monotonic()
+    result = work()
+    seconds = time.monotonic() - begun
+    spent, compiling = [0] * len(processes), 0
+    for i, process in enumerate(processes):
+        for thread, now in thread_times(process.pid).items():
+            if thread[1]:
+                compiling += now - before[i].get(thread, 0)
+            else:
+                spent[i] += now - before[i].get(thread, 0)
+    return Spending(spent, compiling, seconds, result)
 
 
 def resident_bytes(pid):

@@ -2,11 +2,10 @@
 import http.client
 import json
 import os
-import subprocess
 
-from load import compiled
+from load import relay
 from nodes import SLOTS, Node, wait_until
-from processes import listens, thread_times
+from processes import spending, thread_times
 from workloads import SCRIPTS
 
 NAME, PASSWORD = "app", "password"
@@ -72,10 +71,7 @@ class Shard:
             wait_until(lambda: self.replica.ask("ROLE")[2:4] == [port, "connected"], f"the replica is connected to port {port}")
 
         port = self.primary.port + RELAY
-        relay = stack.enter_context(subprocess.Popen([compiled("relay"), str(port), str(self.primary.port), f"{round_trip_ms * 1000:.0f}"]))
-        stack.callback(relay.kill)
-        if not listens(relay, port):
-            raise SystemExit(f"the relay on port {port} does not start")
+        relay(stack, port, self.primary.port, round_trip_ms)
         stack.push(lambda failure, *_: None if failure else await_link(self.primary.port))
         self.configure(stack, {"cluster-announce-bus-port": self.primary.port + BUS_OFFSET, "cluster-announce-port": port}, [self.primary])
         await_link(port)
@@ -98,14 +94,4 @@ class Shard:
                 raise SystemExit(f"the replica on port {self.replica.port} does not follow")
 
     def spends(self, work):
-        """The nanoseconds that each node runs during some work without its compilers, and those of all compilers."""
-        before = [thread_times(node.process.pid) for node in self.nodes]
-        work()
-        spent, compiling = [0] * len(self.nodes), 0
-        for i, node in enumerate(self.nodes):
-            for thread, now in thread_times(node.process.pid).items():
-                if thread[1]:
-                    compiling += now - before[i].get(thread, 0)
-                else:
-                    spent[i] += now - before[i].get(thread, 0)
-        return spent, compiling
+        return spending([node.process for node in self.nodes], work)
