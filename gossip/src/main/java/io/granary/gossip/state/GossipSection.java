@@ -2,6 +2,7 @@ package io.granary.gossip.state;
 
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -78,12 +79,13 @@ public final class GossipSection {
     private void addRandom(@Nullable Node receiver, List<GossipEntry> entries) {
         int known = state.nodes().size();
         int wanted = Math.min(Math.max(known / 10, MIN_ENTRIES), Math.min(known - 2, MAX_ENTRIES));
-        // Dead members may stay contested forever, and must leave space for gossip about the others.
-        int max = Math.max(wanted, Math.min(entries.size() + 1, MAX_ENTRIES));
-        Set<Node> drawn = new HashSet<>();
+        // Dead members may stay contested forever, so the contested nodes do not count toward the random ones.
+        int max = Math.min(entries.size() + wanted, MAX_ENTRIES);
+        Set<NodeId> drawn = new HashSet<>();
+        entries.forEach(entry -> drawn.add(entry.id()));
         for (int tries = wanted * 3; tries > 0 && entries.size() < max; tries--) {
             Node node = state.randomNode();
-            if (isGossipCandidate(node, receiver) && !node.is(NodeFlag.PFAIL) && drawn.add(node)) {
+            if (isGossipCandidate(node, receiver) && !node.is(NodeFlag.PFAIL) && drawn.add(node.id)) {
                 entries.add(entry(node));
             }
         }

@@ -99,6 +99,23 @@ final class MessagesTest {
         assertEquals(told, subject.sent(BusMessage.Heartbeat.class).getLast().gossip().size());
     }
 
+    /** Dead members stay contested forever, and the other nodes learn of a new one only through the random entries. */
+    @Test
+    void contestedNodesDisplaceNoRandomEntry() {
+        Subject subject = among(20, NodeFlag.PRIMARY);
+        Peer peer = new Peer(subject, subject.view.nodes().get(1).id());
+        List<GossipEntry> contested = subject.view.nodes().subList(2, 7).stream()
+                .map(node -> new GossipEntry(node.id(), 0, 0, "", 0, 0, 0, 0, 30)).toList();
+        peer.messageFlags = BusHeader.EXTENSIONS;
+        for (int sequence = 1; sequence <= 10; sequence++) {
+            peer.stamp = Fixtures.stamp(7, sequence, 0, 0, false, false, false);
+            subject.outputs.clear();
+            peer.heartbeat(peer.link, MessageType.PING, contested, List.of(new PingExtension.ShardId(peer.id.hex())));
+            List<GossipEntry> gossip = subject.sent(BusMessage.Heartbeat.class).getLast().gossip();
+            assertEquals(contested.size() + 3, gossip.stream().map(GossipEntry::id).distinct().count());
+        }
+    }
+
     @Test
     void whoIsToldNothingAboutOthersTellsNothingAboutOthers() {
         Subject subject = among(200, NodeFlag.PRIMARY);
