@@ -6,7 +6,8 @@
  * The confirmations of node 1, and the target of its recovery, arrive with any delay.
  *
  * In every state, the model tries each election. The winner must have each acknowledged write that any member still has. If the whole set has
- * replied, the winner may lack a write after the floor, but only if each node of the set has lost it.
+ * replied, the winner may lack a write after the floor, but only if each node of the set has lost it. The last resort skips node 2
+ * if the candidate has the position of its exclusion. The winner may then lack only writes that have not needed node 2.
  *
  * Each of these macros drops a rule, and the checker must then find a violation.
  * The Java test below a macro checks the same rule in the Java code.
@@ -20,6 +21,8 @@
  *                   AvailabilityTest#aRepairedReplicaWaitsForAReplacementThatItHasNeverHeard
  *   SET_BELOW_FLOOR the replies of the whole set suffice below the floor
  *                   MissingNodesTest#aPrimaryThatHasLostItsDataWaitsForItsExcludedReplica
+ *   FIRST_EXCLUSION a member keeps the position of its exclusion although it has rejoined the set
+ *                   MissingNodesTest#aReplicaThatWasExcludedAgainIsAwaitedForItsLaterWrites
  *   SHRINK_TO_ONE   the set may shrink to the primary despite min-replicas-to-write
  *                   StoredQuorumTest#minReplicasToWriteKeepsASecondCopy
  */
@@ -37,6 +40,7 @@ byte target = NO_TARGET;
 byte intact = 15;
 byte forgotten;
 byte acknowledged;
+byte needed;       /* the last write that was acknowledged while node 2 was in both sets */
 bit leads = 1;
 bit twoCopies;     /* min-replicas-to-write 1 */
 
@@ -44,9 +48,10 @@ bit twoCopies;     /* min-replicas-to-write 1 */
 byte members[2] = 7;
 byte sets[2] = 7;
 byte floors[2];
+byte excluded[2];  /* the position of the exclusion of node 2 */
 
 byte choice;
-hidden byte node, r, behind, ahead;
+hidden byte node, r, behind, ahead, asked;
 
 #define CONFIRMERS (1 | (confirmed == offset[0]) << 1 | (offset[2] == offset[0]) << 2 | (offset[3] == offset[0]) << 3)
 #define UP_TO(o)   ((offset[0] <= o) | (offset[1] <= o) << 1 | (offset[2] <= o) << 2 | (offset[3] <= o) << 3)
@@ -68,6 +73,11 @@ hidden byte node, r, behind, ahead;
 #else
 #define MEMBERS members[r]
 #endif
+#ifdef FIRST_EXCLUSION
+#define EXCLUDED (excluded[0] || IN(choice, 2) -> excluded[0] : offset[0])
+#else
+#define EXCLUDED (IN(choice, 2) -> 0 : (IN(sets[0], 2) -> offset[0] : excluded[0]))
+#endif
 #ifdef SHRINK_TO_ONE
 #define KEEPS_TWO true
 #else
@@ -87,9 +97,10 @@ inline check() {
     for (r : 0 .. 1) {
         for (node : 0 .. 3) {
             behind = UP_TO(offset[node]); ahead = 15 ^ behind;
+            asked = MEMBERS & ~((!IN(sets[r], 2) && offset[node] >= excluded[r]) << 2);
             if
             :: offset[node] >= floors[r] && !MOST(15 ^ (behind & INTACT), SET) -> assert(offset[node] >= acknowledged)
-            :: else -> assert(ahead & MEMBERS || offset[node] >= acknowledged || !(ahead & members[0]))
+            :: else -> assert(ahead & asked || offset[node] >= acknowledged || !(ahead & members[0] & ~((offset[node] >= needed) << 2)))
             fi;
             assert(!HAS_FLOOR || ahead & sets[r] || offset[node] >= acknowledged || offset[node] >= floors[0] && !MOST(intact, sets[r]))
         }
@@ -106,19 +117,20 @@ init {
     :: d_step { leads -> offset[3] = offset[0] }
     :: d_step {
         leads && MOST(CONFIRMERS, sets[0]) && MOST(CONFIRMERS, sets[1]) ->
-        acknowledged = offset[0]; assert(!twoCopies || SIZE(CONFIRMERS) > 1)
+        acknowledged = offset[0]; needed = (IN(sets[0] & sets[1], 2) -> acknowledged : needed);
+        assert(!twoCopies || SIZE(CONFIRMERS) > 1)
     }
 
     :: atomic {
         leads && IS_STORED -> select(choice : 1 .. 15);
         if
         :: IN(choice, 0) && !(choice & forgotten) && KEEPS_TWO && MOST(CONFIRMERS, choice) ->
-            members[1] = JOINED; sets[1] = choice; floors[1] = offset[0]
+            members[1] = JOINED; sets[1] = choice; floors[1] = offset[0]; excluded[1] = EXCLUDED
         :: else
         fi;
         choice = 0
     }
-    :: d_step { members[0] = members[1]; sets[0] = sets[1]; floors[0] = floors[1] }
+    :: d_step { members[0] = members[1]; sets[0] = sets[1]; floors[0] = floors[1]; excluded[0] = excluded[1] }
 
     :: d_step { leads && !IN(intact, 1) -> target = offset[0] }
     :: d_step { !forgotten && offset[1] >= target -> intact = intact | BIT(1) }

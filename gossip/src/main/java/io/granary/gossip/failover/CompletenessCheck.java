@@ -3,6 +3,7 @@ package io.granary.gossip.failover;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Intact;
+import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.state.ClusterState;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If too few nodes are intact, the replies of the whole set suffice. No other node has confirmed a write after the floor.
  *
  * <p>FALLBACK. The node may also lead if all members have replied, and none is ahead. This is the only proof for a node below the floor,
- * and for a shard without slots, whose primary needs no lease. Without a record, each node of the shard counts as a member.
+ * and for a shard without slots, whose primary needs no lease. Without a record, each node of the shard counts as a member. A failed
+ * member is not awaited if this node's log reaches the position of its exclusion, because no later write has needed that member.
  *
  * <p>REDIS AND VALKEY store config epochs, but no records. In a mixed cluster, each record therefore has its own config epoch
  * ({@code Leadership}), and a candidate uses its record only if the primary itself has sent it in its current config epoch.
@@ -132,7 +134,7 @@ final class CompletenessCheck {
     boolean isProven(Node primary) {
         Predicate<Node> hasReplied = node -> replied.contains(node)
                 && (node.copy != null || node.isForeign() || state.records.own() == null);
-        boolean knowsAll = listedMembers.stream().allMatch(id -> state.node(id) != null || !isMember(primary, id));
+        boolean knowsAll = listedMembers.stream().allMatch(id -> state.node(id) != null || !mayHaveLastCopy(primary, id));
         if (!isRequired(primary) || (knowsAll ? provesCompleteness(primary, hasReplied) : provesByInSyncSet(primary, hasReplied))) {
             return true;
         }
@@ -197,17 +199,21 @@ final class CompletenessCheck {
     }
 
     /**
-     * Whether the record does not rule out that a node has the last copy of acknowledged writes. A primary that has never had a replica in
+     * Whether the record does not rule out that a node has confirmed writes that this node lacks. A primary that has never had a replica in
      * its record may have one that runs Redis or Valkey, or that was about to join.
      */
-    private boolean isMember(Node primary, NodeId id) {
+    private boolean mayHaveLastCopy(Node primary, NodeId id) {
         InSyncRecord record = record(primary);
-        return record == null || record.members().size() == 1 || record.members().contains(id);
+        if (record == null || record.members().size() == 1) {
+            return true;
+        }
+        LogPosition excludedAt = primary.ownsSlots() ? record.excludedAt(id) : null;
+        return record.members().contains(id) && (excludedAt == null || !state.data.position().reaches(excludedAt));
     }
 
-    /** Whether a node has failed and is no member, such as one that a new node has replaced. Its data are never awaited. */
+    /** Whether a node has failed, and was replaced or has confirmed only writes that this node has. Its data are never awaited. */
     boolean isDispensable(Node primary, Node node) {
-        return node.isFailing() && !isReachable(node) && !isMember(primary, node.id);
+        return node.isFailing() && !isReachable(node) && !mayHaveLastCopy(primary, node.id);
     }
 
     private boolean isNotAhead(Node node, Predicate<Node> hasReplied) {

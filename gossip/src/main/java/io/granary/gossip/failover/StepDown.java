@@ -47,7 +47,7 @@ import java.util.Set;
  * <p>IF NO REPLICA TAKES OVER, the primary serves its data once none of these nodes can be ahead of it. Without a write quorum, it also
  * stops waiting for a node that has been down for long. Otherwise it waits indefinitely, because only an operator can decide to discard
  * that node's data (CLUSTER FORGET). A refused connection proves nothing, because the machine may be booting. The wait ends earlier if the
- * replies so far pass the {@link CompletenessCheck}, which also ignores a failed node that is no member any more.
+ * replies so far pass the {@link CompletenessCheck}, which also ignores a failed node that has confirmed no further write.
  *
  * <p>TWO OF THREE NODES. Without a write quorum, a normal failover does not wait for a failed node either. With named voters, this primary
  * therefore waits only briefly for such a node if a running node {@linkplain PingExtension.Vouched vouches} for its data.

@@ -10,6 +10,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -131,7 +132,19 @@ public final class StoredQuorum {
     private InSyncRecord choose(ClusterView view, InSyncState state) {
         InSyncPolicy.Choice choice = new InSyncPolicy(context, view, state, active).choose(current.members(), replicas(), predecessor);
         long version = current.term() == term ? current.version() + 1 : 1;
-        return new InSyncRecord(current.shard(), term, version, choice.members(), choice.set(), NO_FLOOR);
+        return new InSyncRecord(current.shard(), term, version, choice.members(), choice.set(), NO_FLOOR, lastingExclusions(choice));
+    }
+
+    /** The members that stay outside the set keep the positions of their exclusion. A floor before the log has begun bounds nothing. */
+    private Map<NodeId, LogPosition> lastingExclusions(InSyncPolicy.Choice choice) {
+        Map<NodeId, LogPosition> exclusions = new HashMap<>();
+        for (NodeId member : choice.members()) {
+            LogPosition position = current.excludedAt(member);
+            if (position != null && !position.isEmpty() && !choice.set().contains(member)) {
+                exclusions.put(member, position);
+            }
+        }
+        return exclusions;
     }
 
     private static boolean hasSameNodes(InSyncRecord one, InSyncRecord other) {
@@ -149,7 +162,7 @@ public final class StoredQuorum {
             LogPosition floor = context.position();
             // without an append-only file, the log begins with the first replica
             if (floor.isEmpty() ? change.set().size() == 1 : floor.term() >= term) {
-                next = new InSyncRecord(change.shard(), term, change.version(), change.members(), change.set(), floor);
+                next = change.withFloor(floor);
             }
         }
     }

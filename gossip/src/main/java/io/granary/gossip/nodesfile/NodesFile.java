@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param voters in the field {@code voters} while voters are named, so that release 0.4 refuses the file: it would count other majorities.
  *     Otherwise in a further field {@code newcomer voters=...}, which that release reads as "no"
  * @param records in a further field {@code newcomer insync=...}, which release 0.5 reads as "no" and drops with its first save; null if the
- *     field is missing
+ *     field is missing. Their exclusions follow in {@code newcomer exclusions=...}, which release 0.7 drops in the same way
  */
 public record NodesFile(
         List<Entry> nodes,

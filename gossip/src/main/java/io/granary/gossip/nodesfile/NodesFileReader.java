@@ -161,12 +161,15 @@ final class NodesFileReader {
         newcomer = value.equals("yes");
         if (value.startsWith(NodesFileText.SKIPPED_VOTERS)) {
             voters(value.substring(NodesFileText.SKIPPED_VOTERS.length()));
-        } else if (value.startsWith(NodesFileText.SKIPPED_RECORDS)) {
-            try {
+        }
+        try {
+            if (value.startsWith(NodesFileText.SKIPPED_RECORDS)) {
                 records = RecordsText.stored(value.substring(NodesFileText.SKIPPED_RECORDS.length()));
-            } catch (IllegalArgumentException _) {
-                throw new Corrupt("in-sync sets '" + value + "'");
+            } else if (records != null && value.startsWith(NodesFileText.SKIPPED_EXCLUSIONS)) {
+                records = RecordsText.withExclusions(records, value.substring(NodesFileText.SKIPPED_EXCLUSIONS.length()));
             }
+        } catch (IllegalArgumentException _) {
+            throw new Corrupt("in-sync sets '" + value + "'");
         }
     }
 

@@ -23,6 +23,7 @@ final class NodesFileText {
     static final String NEWCOMER = " newcomer yes";
     static final String SKIPPED_VOTERS = "voters=";
     static final String SKIPPED_RECORDS = "insync=";
+    static final String SKIPPED_EXCLUSIONS = "exclusions=";
     static final String CHECKSUM = " crc32c ";
 
     private NodesFileText() {}
@@ -66,6 +67,9 @@ final class NodesFileText {
         StoredRecords records = file.records();
         if (records != null) {
             text.append(" newcomer " + SKIPPED_RECORDS).append(RecordsText.of(records));
+            if (records.records().stream().anyMatch(record -> !record.exclusions().isEmpty())) {
+                text.append(" newcomer " + SKIPPED_EXCLUSIONS).append(RecordsText.exclusionsOf(records));
+            }
         }
         if (file.newcomer()) {
             text.append(NEWCOMER);

@@ -339,9 +339,12 @@ public final class BusDecoder {
             return new PingExtension.Fence(in.getLong(from));
         }
         try {
-            InSyncRecord record = RecordsText.record(measuredText(in, from, to, "in-sync record"));
+            String text = measuredText(in, from, to, "in-sync record");
+            InSyncRecord record = RecordsText.record(text);
             canGrow(record.term());
-            return record;
+            // release 0.7 sends only padding after the record, which reads as an empty text if it is long enough
+            int rest = from + Integer.BYTES + text.length();
+            return to - rest < Integer.BYTES ? record : RecordsText.withExclusions(record, measuredText(in, rest, to, "exclusions"));
         } catch (IllegalArgumentException _) {
             throw new Malformed("not an in-sync record");
         }

@@ -90,7 +90,7 @@ public final class BusEncoder {
             case PingExtension.ShardMember _ -> NodeId.LENGTH;
             case PingExtension.HistoryEpoch _ -> Long.BYTES;
             case PingExtension.Vouched _ -> 0;
-            case InSyncRecord record -> Integer.BYTES + RecordsText.of(record).length();
+            case InSyncRecord record -> (2 * Integer.BYTES) + RecordsText.of(record).length() + RecordsText.exclusionsOf(record).length();
             case PingExtension.Fence _ -> Long.BYTES;
             case PingExtension.Copy _ -> BusLayout.COPY_BYTES;
             case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM_BYTES;
@@ -188,7 +188,10 @@ public final class BusEncoder {
                 case PingExtension.ShardMember(NodeId id) -> putText(out, id.hex());
                 case PingExtension.HistoryEpoch(long epoch) -> out.putLong(epoch);
                 case PingExtension.Vouched _ -> { }
-                case InSyncRecord record -> putMeasured(out, RecordsText.of(record));
+                case InSyncRecord record -> {
+                    putMeasured(out, RecordsText.of(record));
+                    putMeasured(out, RecordsText.exclusionsOf(record));
+                }
                 case PingExtension.Fence(long term) -> out.putLong(term);
                 case PingExtension.Copy copy -> putCopy(out, copy);
                 case PingExtension.ReturnedClaim claim -> putClaim(out, claim);

@@ -154,7 +154,10 @@ final class BusLayout {
     /** The extension is empty. */
     static final int VOUCHED = 0x4789;
 
-    /** The extension contains the length of a {@link RecordsText}, and the text. */
+    /**
+     * The extension contains two {@link RecordsText}s, each after its length: the record and its exclusions. Release 0.7 sends and reads
+     * only the first.
+     */
     static final int IN_SYNC_RECORD = 0x478a;
 
     /** The extension contains a term in 8 bytes. */

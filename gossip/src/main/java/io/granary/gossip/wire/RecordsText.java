@@ -9,18 +9,24 @@ import io.granary.gossip.Intact;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.StoredRecords;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * In-sync records as one word, for the bus and the nodes file. Each method that reads throws an {@link IllegalArgumentException} for other
- * text.
+ * In-sync records as words, for the bus and the nodes file. Each method that reads throws an {@link IllegalArgumentException} for other
+ * text. The exclusions are a separate word, which release 0.7 skips.
  *
  * <pre>
- * record   shard/term/version/members/set/term of the floor/offset of the floor     members and set are id+id+...
- * stored   fence,MARK,flags,record,record,...                                       flags is a number
+ * record              shard/term/version/members/set/term of the floor/offset of the floor     members and set are id+id+...
+ * exclusions          id:term:offset+id:term:offset+...                                        empty for none
+ * stored              fence,MARK,flags,record,record,...                                       flags is a number
+ * stored exclusions   exclusions,exclusions,...                                                in the order of the records
  * </pre>
  */
 public final class RecordsText {
@@ -42,6 +48,16 @@ public final class RecordsText {
                 + stored.records().stream().map(RecordsText::of).collect(Collectors.joining(","));
     }
 
+    static String exclusionsOf(InSyncRecord record) {
+        return new TreeMap<>(record.exclusions()).entrySet().stream()
+                .map(exclusion -> exclusion.getKey() + ":" + exclusion.getValue().term() + ":" + exclusion.getValue().offset())
+                .collect(Collectors.joining("+"));
+    }
+
+    public static String exclusionsOf(StoredRecords stored) {
+        return stored.records().stream().map(RecordsText::exclusionsOf).collect(Collectors.joining(","));
+    }
+
     private static String of(Set<NodeId> nodes) {
         return VotersText.of(nodes.stream().sorted().toList());
     }
@@ -49,7 +65,26 @@ public final class RecordsText {
     static InSyncRecord record(String text) {
         String[] parts = parts(text, "/", 7);
         return new InSyncRecord(new NodeId(parts[0]).hex(), number(parts[1]), number(parts[2]), nodes(parts[3]), nodes(parts[4]),
-                new LogPosition(Long.parseLong(parts[5]), number(parts[6])));
+                position(parts[5], parts[6]));
+    }
+
+    static InSyncRecord withExclusions(InSyncRecord record, String text) {
+        if (text.isEmpty()) {
+            return record;
+        }
+        Map<NodeId, LogPosition> exclusions = new HashMap<>();
+        // further entries stay in the last part, and make it invalid
+        for (String exclusion : text.split("\\+", BusLayout.GOSSIP_LIMIT)) {
+            String[] parts = parts(exclusion, ":", 3);
+            exclusions.put(new NodeId(parts[0]), position(parts[1], parts[2]));
+        }
+        return record.withExclusions(exclusions);
+    }
+
+    public static StoredRecords withExclusions(StoredRecords stored, String text) {
+        String[] parts = parts(text, ",", stored.records().size());
+        return new StoredRecords(stored.fence(), stored.mark(), stored.strictMark(), stored.author(),
+                IntStream.range(0, parts.length).mapToObj(i -> withExclusions(stored.records().get(i), parts[i])).toList());
     }
 
     public static StoredRecords stored(String text) {
@@ -57,6 +92,10 @@ public final class RecordsText {
         long flags = number(parts[2]);
         return new StoredRecords(number(parts[0]), Intact.Mark.valueOf(parts[1]), (flags & STRICT_MARK) != 0, (flags & AUTHOR) != 0,
                 parts[3].isEmpty() ? List.of() : Stream.of(parts[3].split(",", -1)).map(RecordsText::record).toList());
+    }
+
+    private static LogPosition position(String term, String offset) {
+        return new LogPosition(Long.parseLong(term), number(offset));
     }
 
     private static Set<NodeId> nodes(String text) {

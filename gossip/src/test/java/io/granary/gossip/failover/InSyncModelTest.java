@@ -35,6 +35,7 @@ final class InSyncModelTest {
             in-sync-members, FORGET_SHRINKS
             in-sync-members, KNOWN_MEMBERS
             in-sync-members, SET_BELOW_FLOOR
+            in-sync-members, FIRST_EXCLUSION
             in-sync-members, SHRINK_TO_ONE
             in-sync-members, OLD_TARGET
             in-sync-voters,  CONTESTED_COUNTS

@@ -146,6 +146,25 @@ final class StoredQuorumTest {
     }
 
     @Test
+    void aMemberKeepsThePositionOfItsExclusionUntilItRejoins() {
+        LogPosition inheritedFloor = new LogPosition(TERM - 1, 50);
+        lead(Set.of(me, first, second), me, first);
+        log.silent.add(first);
+        update();
+        InSyncRecord alone = store();
+        assertThat(alone.excludedAt(second)).isEqualTo(inheritedFloor);
+        assertThat(alone.excludedAt(first)).isEqualTo(alone.floor());
+
+        catchUp(second);
+        catchUp(second);
+        assertThat(store().exclusions()).containsExactly(Map.entry(first, alone.floor()));
+
+        log.silent.add(second);
+        update();
+        assertThat(store().excludedAt(second)).isEqualTo(latest.floor());
+    }
+
+    @Test
     void minReplicasToWriteKeepsASecondCopy() {
         log.minReplicas = 1;
         lead(Set.of(me, first, second), me, first);

@@ -253,6 +253,17 @@ final class NodesFileTest {
         }
     }
 
+    /** Release 0.7 skips a value of {@code newcomer} that it does not know, and rejects any other text in a record. */
+    @Test
+    void exclusionsNeedNoNewField() {
+        InSyncRecord plain = new InSyncRecord(ONE.hex(), 3, 2, Set.of(ONE, TWO), Set.of(ONE), new LogPosition(4, 300));
+        List<InSyncRecord> records = List.of(plain, plain.withExclusions(Map.of(TWO, new LogPosition(2, 70))), plain.closed());
+        NodesFile file = new NodesFile(FILE.nodes(), Map.of(), Map.of(), 12, 12, Map.of(), List.of(), SlotSet.EMPTY, List.of(),
+                Map.of(), true, StoredVoters.NONE, new StoredRecords(2, Intact.Mark.SYNCED, true, true, records));
+        assertEquals(new NodesFile.Loaded(file, null, Set.of()), NodesFile.load(bytes(file.text()), null));
+        assertThat(file.text()).containsPattern(" newcomer insync=[^: ]+ newcomer exclusions=," + TWO + ":2:70, newcomer yes ");
+    }
+
     /** Release 0.4 refuses an unknown field, and takes the last value of {@code newcomer}. */
     @Test
     void onlyNamedVotersNeedANewField() {

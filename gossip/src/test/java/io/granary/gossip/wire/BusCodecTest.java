@@ -28,6 +28,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +86,8 @@ final class BusCodecTest {
                         new PingExtension.Fence(12),
                         new PingExtension.Copy(TWO.hex(), new LogPosition(3, 400), Intact.RESTARTED),
                         new InSyncRecord(TWO.hex(), 3, 2, Set.of(ONE, TWO), Set.of(ONE), new LogPosition(4, 300)),
+                        new InSyncRecord(ONE.hex(), 3, 2, Set.of(ONE, TWO, THREE), Set.of(ONE), new LogPosition(4, 300),
+                                Map.of(TWO, new LogPosition(2, 70), THREE, new LogPosition(4, 90))),
                         new PingExtension.KnownVoters(VoterList.FIRST.changingTo(List.of(ONE, TWO))),
                         new PingExtension.KnownVoters(new VoterList(9, List.of(ONE), List.of(TWO), true)),
                         new VoterMessage(VoterMessage.Kind.PROMISED, new VoterMessage.Ballot(2, ONE),
@@ -99,6 +102,19 @@ final class BusCodecTest {
                 new BusMessage.MfStart(header));
         for (BusMessage message : messages) {
             assertEquals(message, message(BusEncoder.encode(message)));
+        }
+    }
+
+    /** Each further digit of the offset shortens the padding. */
+    @Test
+    void aRecordOfThePreviousReleaseEndsWithoutExclusions() {
+        for (long offset = 1; offset <= 10_000_000; offset *= 10) {
+            InSyncRecord record = new InSyncRecord(TWO.hex(), 3, 2, Set.of(ONE, TWO), Set.of(ONE), new LogPosition(4, offset));
+            BusMessage sent = new BusMessage.Heartbeat(MessageType.PONG, header(), List.of(), List.of(record));
+            int length = BusLayout.EXTENSION_HEADER_BYTES + BusLayout.aligned(Integer.BYTES + RecordsText.of(record).length());
+            byte[] frame = Arrays.copyOf(BusEncoder.encode(sent), BusLayout.HEADER_BYTES + length);
+            ByteBuffer.wrap(frame).putInt(BusLayout.TOTAL_LENGTH_AT, frame.length).putInt(BusLayout.HEADER_BYTES, length);
+            assertEquals(sent, message(frame));
         }
     }
 

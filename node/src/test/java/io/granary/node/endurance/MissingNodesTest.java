@@ -120,6 +120,44 @@ class MissingNodesTest {
         awaitValue("new");
     }
 
+    /** Each change of the set, and each new primary, raises the floor above the snapshots. */
+    @Simulated
+    void anExcludedReplicaBlocksNoRestartAfterLaterRecords() {
+        start("--appendonly", "no", "--save", "");
+        JvmNode successor = addInSyncReplica();
+        r1.terminate();
+        write(p1, "new");
+        Pause.ms(2 * NODE_TIMEOUT_MS);
+        assertThat(p1.accepts("SAVE")).isTrue();
+        assertThat(successor.accepts("CLUSTER", "FAILOVER")).isTrue();
+        write(successor, "unsaved");
+        Pause.ms(NODE_TIMEOUT_MS);
+        cutThePower();
+        cluster.startAllBut(List.of(r1));
+
+        awaitValue("new");
+    }
+
+    @Simulated
+    void aReplicaThatWasExcludedAgainIsAwaitedForItsLaterWrites() {
+        start("--appendonly", "no", "--save", "");
+        r1.terminate();
+        write(p1, "alone");
+        assertThat(p1.accepts("SAVE")).isTrue();
+        r1.start();
+        cluster.awaitCountedReplicas();
+        write(p1, "new");
+        assertThat(r1.accepts("SAVE")).isTrue();
+        r1.kill(true);
+        cluster.await("P1 writes alone", p1::writesAlone);
+        p1.kill(true);
+        p1.start();
+
+        assertNoService(p1);
+        r1.start();
+        awaitValue("new");
+    }
+
     @Simulated
     void aPrimaryThatHasLostItsDataWaitsForItsExcludedReplica() {
         start();
