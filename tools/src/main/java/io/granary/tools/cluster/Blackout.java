@@ -34,6 +34,11 @@ public record Blackout(boolean resumes, String text) {
         if (shards.stream().anyMatch(shard -> shard.stream().filter(Blackout::restartsIntact).count() < 2)) {
             return new Blackout(false, kept + WAIT + "To avoid this, each shard needs an in-sync replica");
         }
+        // with release 0.7, a restarted node vouches for its data only in a shard of three or more members
+        if (shards.stream().anyMatch(shard -> shard.stream().anyMatch(NodeReport::runsPreviousRelease)
+                && shard.stream().filter(Blackout::restartsIntact).count() < 3)) {
+            return new Blackout(false, kept + WAIT + "To avoid this, finish the upgrade of all nodes");
+        }
         return survival.survived().isEmpty() ? new Blackout(false, kept + "; service may not resume until all nodes are back")
                 : new Blackout(true, kept + "; service resumes even if one " + survival.survived().getLast() + " stays down");
     }

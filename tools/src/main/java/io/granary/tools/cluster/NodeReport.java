@@ -247,6 +247,11 @@ public record NodeReport(
         return !info.text("granary_version").isEmpty();
     }
 
+    /** Whether the node runs release 0.7, which shares a cluster with this version during an upgrade. */
+    boolean runsPreviousRelease() {
+        return info.text("granary_version").startsWith("0.7.");
+    }
+
     /** {@code granary 0.7.0}, {@code redis 7.4.1}, {@code valkey 8.0.1}; empty if the node could not be asked. */
     public String version() {
         return info.version();

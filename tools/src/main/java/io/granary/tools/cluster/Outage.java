@@ -182,12 +182,22 @@ final class Outage {
             return Optional.of(new Harm(refusal + "because of min-replicas-to-write", oneMoreReplica(primary)));
         }
         long counted = ClusterPromise.counted(primary);
+        if (counted > 0 && left.size() == 1 && keepsTwoCopies(left.getFirst())) {
+            NodeReport last = left.getFirst();
+            return Optional.of(new Harm(refusal + "without a second copy, because " + last.address() + " runs " + last.version(),
+                    Remedy.own("Finish the upgrade of all nodes")));
+        }
         // a new primary begins by waiting for all replicas that its predecessor has counted
         if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
             return Optional.of(new Harm(refusal + "while it waits for a silent replica",
                     Remedy.own("Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes"))));
         }
         return Optional.empty();
+    }
+
+    /** With release 0.7, a shard of three or more members never writes to one node alone. A node that is down is still a member. */
+    private static boolean keepsTwoCopies(NodeReport node) {
+        return node.runsPreviousRelease() && node.info().text("in_sync_members").split(",", -1).length > 2;
     }
 
     /** Other servers only show whether there is such a limit. */

@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import io.granary.tools.client.Address;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ final class Reports {
     private final List<String> lines = new ArrayList<>();
     private final Map<String, String> zones = new HashMap<>();
     private final Map<String, String> machines = new HashMap<>();
+    private final Map<String, String> infos = new HashMap<>();
 
     static String id(int node) {
         return Integer.toString(node).repeat(40);
@@ -39,6 +41,12 @@ final class Reports {
         return this;
     }
 
+    /** Further lines for the INFO of these nodes. */
+    Reports info(String lines, int... nodes) {
+        Arrays.stream(nodes).forEach(node -> infos.merge(id(node), "\n" + lines, String::concat));
+        return this;
+    }
+
     private Reports add(int node, String host, String role, String primary, long epoch, String slots) {
         lines.add(id(node) + " " + host + ":" + (7000 + node) + "@" + (17000 + node) + " " + role + " " + primary + " 0 0 " + epoch
                 + " connected " + slots);
@@ -61,7 +69,8 @@ final class Reports {
         NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst().orElseThrow();
         reports.add(new NodeReport(self.address(), new Contact.Answered(), self, known, InfoText.parse("cluster_state:ok"),
                 InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")
-                        + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0, null));
+                        + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "") + infos.getOrDefault(self.id(), "")),
+                0, null));
         return this;
     }
 
