@@ -53,6 +53,8 @@ final class ShutdownSequence {
     /** The end of the wait for replicas, in the clock's nanoseconds. Valid only while {@link #waits} is set. */
     private long deadlineNanos;
     private volatile boolean waits;
+    /** Whether the last attempt to save has completed the append-only file. */
+    private boolean aofHasAllData;
 
     /** @param hasStandaloneClients whether clients use a standalone server that this node serves */
     ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients, LastReplies lastReplies) {
@@ -102,6 +104,7 @@ final class ShutdownSequence {
             replicas.holdPings(true);
             if (save(wish)) {
                 deliverReplies(wish);
+                stopFollowing();
                 return true;
             }
             replicas.holdPings(false);
@@ -116,6 +119,17 @@ final class ShutdownSequence {
         int clients = lastReplies.deliver(TimeUnit.SECONDS.toNanos(Math.min(REPLIES_SECONDS, patienceSeconds.value())));
         if (clients > 0) {
             log.warning("Shutting down although " + clients + " clients have pending replies");
+        }
+    }
+
+    /**
+     * A replica follows its primary for as long as the shutdown may fail. Its append-only file has thus grown since it was marked as
+     * complete, and needs a new mark.
+     */
+    private void stopFollowing() {
+        if (aofHasAllData && condition.replica() && !shutdown.isFailed()) {
+            replication.close();
+            var _ = appendOnlyFile.end();
         }
     }
 
@@ -209,7 +223,7 @@ final class ShutdownSequence {
             }
         }
         replication.ending(true);
-        boolean aofHasAllData = appendOnlyFile.end();
+        aofHasAllData = appendOnlyFile.end();
         if (snapshots.running()) {
             log.warning("A snapshot is under way. It is given up!");
         }
