@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For {@link Output.Save}, the driver must replace the file as a whole, so that it is never missing and never incomplete. It
  * must also keep a second copy, which is replaced only when the file itself is durable. The checksum detects a file that was
- * cut or changed by another program. Then the copy is used. The copy may lack a save, and with it a vote or an epoch. So a node
- * that was restored from the copy takes a new epoch. It does not vote until every election in which it may have voted is over.
+ * cut or changed by another program. Then the copy is used. If the node has crashed before it could replace the copy, that may lack
+ * a vote or an epoch. The node then takes a new epoch, and does not vote until every election in which it may have voted is over.
  *
  * @param nodes all nodes except those in the handshake state
  * @param migrating slots that are being migrated from this node to another, {@code importing} slots that are being imported
@@ -148,6 +148,11 @@ public record NodesFile(
 
         public boolean previousGeneration() {
             return warning != null;
+        }
+
+        /** The same file, if the driver knows that it lacks no synced save. */
+        public Loaded asCurrent() {
+            return new Loaded(file, null, skipped);
         }
     }
 

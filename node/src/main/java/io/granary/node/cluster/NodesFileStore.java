@@ -118,7 +118,8 @@ final class NodesFileStore {
                     log.notice("Skipped in the cluster configuration file " + file() + ", as this version does not know it: "
                             + String.join(", ", new TreeSet<>(loaded.skipped())));
                 }
-                yield Gossip.restored(loaded, settings, random);
+                // a power failure that has torn an unsynced save might as well have left the last synced one
+                yield Gossip.restored(file.isCopyCurrent() ? loaded.asCurrent() : loaded, settings, random);
             }
             case NodesFile.Refused(String reason) -> throw new IOException(
                     "Unrecoverable error: corrupted cluster config file \"" + file() + "\": " + reason
@@ -187,7 +188,7 @@ final class NodesFileStore {
         try {
             unfinished.save();
             if (synced) {
-                file.replace(content);
+                file.replaceBeforeCopy(content);
             } else {
                 file.write(content);
             }
@@ -205,7 +206,7 @@ final class NodesFileStore {
         afterSuccess.clear();
     }
 
-    /** Writes the copy after the file. No request waits for the copy: a node that starts from it assumes that a save may be missing. */
+    /** Writes the copy after the file. No request waits for the copy: a node that starts from it knows whether it may lack a save. */
     private boolean copied(byte[] content) {
         diskWait.start();
         try {

@@ -187,15 +187,17 @@ class NodesFileStoreTest {
     @Test
     void aSaveDoesNotWaitForTheCopyAndTheNextOneReplacesAFailedCopy() throws Exception {
         writes.drainPermits();
-        writes.release(1);
+        // the mark of the copy, and the file
+        writes.release(2);
         save(1, true);
         assertThat(next()).isEqualTo(new Ended(1, null));
         full = true;
         save(2, false);
         writes.release(1);
-        for (int begun = 0; begun < 3; ) {
+        for (int begun = 0; begun < 4; ) {
             begun += "write".equals(deeds.poll(10, TimeUnit.SECONDS)) ? 1 : 0;
         }
+        assertThat(folder.resolve("nodes.conf.bak.tmp")).as("the mark of an outdated copy").exists();
         full = false;
         writes.release(10);
         assertThat(next()).isEqualTo(new Ended(2, null));

@@ -9,6 +9,7 @@ import io.granary.node.trial.FolderCopy;
 import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -81,6 +82,54 @@ class MissingNodesTest {
 
         awaitValue(r1, "old");
         writers.check();
+    }
+
+    /** The replica applies the stream of its primary until its process ends. */
+    @Simulated
+    void aReplicaThatIsShutDownUnderLoadStaysIntact() throws InterruptedException {
+        start("--appendfsync", "everysec");
+        // P1 cannot exclude R1
+        assertThat(p1.accepts("CONFIG", "SET", "min-replicas-to-write", "1")).isTrue();
+        r1.disk().syncMs(50);
+        int seen = Simulation.lines().size();
+        Thread shutdown = Thread.startVirtualThread(r1::terminate);
+        Simulation.awaitLogged("Calling fsync() on the AOF file", seen);
+        for (int i = 0; i < 20; i++) {
+            Thread.startVirtualThread(() -> p1.ask("INCR", "{b}unconfirmed"));
+            Pause.ms(10);
+        }
+        shutdown.join();
+        p1.kill(true);
+        r1.start();
+
+        awaitValue(r1, "old");
+    }
+
+    @Simulated
+    void aVoterWhoseUnsyncedSaveWasTornElectsASuccessor() throws IOException {
+        start();
+        tearNodesFile(cluster.p2);
+        p1.kill(true);
+        cluster.p2.start();
+
+        awaitValue(r1, "old");
+    }
+
+    @Simulated
+    void aVoterWhoseCopyMayLackAVoteNeedsAMajorityWithoutItself() throws IOException {
+        start();
+        tearNodesFile(cluster.p2);
+        Files.createFile(cluster.p2.folder().resolve("nodes.conf.bak.tmp"));
+        p1.kill(true);
+        cluster.p2.start();
+
+        assertNoService(r1);
+    }
+
+    private static void tearNodesFile(JvmNode node) throws IOException {
+        Pause.ms(NODE_TIMEOUT_MS);
+        node.kill(true);
+        Files.writeString(node.folder().resolve("nodes.conf"), "");
     }
 
     @Simulated

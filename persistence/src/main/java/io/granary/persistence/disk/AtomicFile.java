@@ -10,7 +10,7 @@ import java.util.Objects;
  *
  * <p>A replacement writes a temporary file, syncs it, renames it over the file and syncs the directory. Then the copy is
  * replaced in the same way. The caller need not wait for this. So the file itself is never missing and never incomplete. If the
- * file is damaged, its copy lacks at most the last replacement before a crash.
+ * file is damaged, its copy lacks at most the last replacement before a crash, and {@link #isCopyCurrent} says whether it does.
  *
  * <p>Content that changes often and may be lost when the machine fails is {@linkplain #write written} without waiting for the
  * disk. It survives the death of the process. After a power failure, the file may be old or damaged. Then the copy contains the
@@ -41,10 +41,24 @@ public final class AtomicFile {
 
     /**
      * Replaces the content. The new content is durable when this method returns. After a failure, the file has either the old
-     * or the new content. The caller should then replace the copy at once.
+     * or the new content.
      */
     public void replace(byte[] content) throws IOException {
         replace(file, content);
+    }
+
+    /**
+     * Like {@link #replace}, for a caller that replaces the copy next. The temporary file of the copy marks it as outdated until then. The
+     * mark needs no further fsync, because it is in the directory of the file.
+     */
+    public void replaceBeforeCopy(byte[] content) throws IOException {
+        disk.write(temporary(copy), new byte[0]);
+        replace(content);
+    }
+
+    /** Whether the copy has the content of the last {@link #replaceBeforeCopy} that has returned, also in an earlier process. */
+    public boolean isCopyCurrent() {
+        return !disk.exists(temporary(copy));
     }
 
     /** Replaces the content of the copy with that of the file. It is durable when this method returns. */
@@ -62,8 +76,12 @@ public final class AtomicFile {
         disk.syncDirectory(Objects.requireNonNull(target.getParent()));
     }
 
+    private static Path temporary(Path target) {
+        return target.resolveSibling(target.getFileName() + ".tmp");
+    }
+
     private void put(Path target, byte[] content, boolean synced) throws IOException {
-        Path next = target.resolveSibling(target.getFileName() + ".tmp");
+        Path next = temporary(target);
         try {
             disk.write(next, content);
             if (synced) {
@@ -72,7 +90,10 @@ public final class AtomicFile {
             disk.move(next, target);
         } catch (IOException failure) {
             try {
-                disk.delete(next);
+                // an outdated copy keeps its mark
+                if (!target.equals(copy)) {
+                    disk.delete(next);
+                }
             } catch (IOException second) {
                 failure.addSuppressed(second);
             }

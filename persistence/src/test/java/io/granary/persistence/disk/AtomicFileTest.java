@@ -50,6 +50,26 @@ final class AtomicFileTest {
         assertThat(text(disk, file.copy())).isEqualTo("new content");
     }
 
+    @ParameterizedTest
+    @EnumSource(TornDisk.Unsynced.class)
+    void aCopyCountsAsCurrentOnlyIfItHasTheLastReplacement(TornDisk.Unsynced unsynced) throws IOException {
+        for (int operations = 0; operations <= OPERATIONS_OF_A_REPLACEMENT; operations++) {
+            TornDisk disk = new TornDisk(unsynced);
+            AtomicFile file = new AtomicFile(disk, FILE);
+            replaceBoth(file, "old content");
+            file.replaceBeforeCopy(bytes("new content"));
+            disk.failAfter(operations);
+            try {
+                file.replaceCopy(bytes("new content"));
+            } catch (IOException cut) {
+                assertThat(operations).isLessThan(OPERATIONS_OF_A_REPLACEMENT);
+            }
+            disk.restart();
+            assertThat(text(disk, file.copy())).as("after %d operations", operations)
+                    .isEqualTo(file.isCopyCurrent() ? "new content" : "old content");
+        }
+    }
+
     @Test
     void theFileIsNeverOlderThanItsCopy() throws IOException {
         for (int operations = 0; operations < OPERATIONS_WITH_THE_COPY; operations++) {
