@@ -97,7 +97,6 @@ public final class AggregateCommands {
         List<Step> steps = Paging.isDeep(options.steps) ? LateFields.of(options.steps).steps() : options.steps;
         Aggregation aggregation = new Aggregation(
             steps, documents, new AggregateReply(options.query.expands), call.keyspace().heapShare(), call.random());
-        aggregation.strict(call.settings().search().failsOnTimeout());
         return options.withCursor
                 ? AggregateRequest.first(index, new Cursor(aggregation, options.partRows, options.idleMaxMs), options.query.deadline)
                 : AggregateRequest.whole(index, aggregation, options.query.deadline);

@@ -17,7 +17,6 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.SearchSettings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +34,6 @@ public final class MergedAggregations implements AutoCloseable {
     static final int ENTRIES = 6;
 
     private final LongSupplier firstNumber;
-    private final Supplier<SearchSettings> settings;
     /** By the name of the index. */
     private final Map<String, Cursors> cursors = new HashMap<>();
 
@@ -45,9 +42,8 @@ public final class MergedAggregations implements AutoCloseable {
      *
      * @param firstNumber is added to the identifier of each cursor, so that the nodes have different ones
      */
-    public MergedAggregations(LongSupplier firstNumber, Supplier<SearchSettings> settings) {
+    public MergedAggregations(LongSupplier firstNumber) {
         this.firstNumber = firstNumber;
-        this.settings = settings;
     }
 
     /** Refuses a request with a mistake in its options, before any node is asked. */
@@ -79,7 +75,6 @@ public final class MergedAggregations implements AutoCloseable {
             DividedSteps steps = DividedSteps.of(options.steps, read.stream().anyMatch(part -> part.nearest != PartialSearch.NO_NEAREST));
             Aggregation aggregation = start.of(
                 steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply(options.query.expands));
-            aggregation.strict(settings.get().failsOnTimeout());
             begin(aggregation, options, definition, reply, random, unixMs.getAsLong());
         });
     }

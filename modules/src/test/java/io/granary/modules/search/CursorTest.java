@@ -10,7 +10,6 @@ import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Requests;
-import io.granary.slots.command.SearchSettings;
 import io.granary.slots.transcript.InProcess;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +74,7 @@ class CursorTest {
         assertThat(server.ask("FT.CURSOR READ planets 1 COUNT 2 NONSENSE").text()).isEqualTo(refusal);
 
         Request request = Requests.of("FT.CURSOR", "READ", "planets", "1", "COUNT", "2", "NONSENSE");
-        try (MergedAggregations clusterWide = new MergedAggregations(() -> 0, () -> SearchSettings.DEFAULT)) {
+        try (MergedAggregations clusterWide = new MergedAggregations(() -> 0)) {
             assertThatThrownBy(() -> clusterWide.read(request, List.of("planets"), server.call().reply(), server.call().random(), 0))
                     .isInstanceOfSatisfying(CommandException.class, error -> assertThat(error.text()).isEqualTo(refusal));
         }

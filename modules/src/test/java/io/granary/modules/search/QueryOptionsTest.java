@@ -376,11 +376,12 @@ class QueryOptionsTest {
     }
 
     @Test
-    void withoutPartialResultsAMissingFieldIsAnErrorInAnyRow() {
-        given("FT.CREATE i SCHEMA n NUMERIC SORTABLE", "HSET a n 1", "HSET b m 1");
-        replies("FT.AGGREGATE i * FILTER @n>0", "[1 [n 1]]");
-        server.settings(CallSettings.DEFAULT.with(new SearchSettings(1, 0, true, 2, 9, 9, 9, "BM25STD")));
-        assertThat(ask("FT.AGGREGATE i * FILTER @n>0")).startsWith("Could not find the value");
+    void aMissingFieldIsAnErrorInAnyRow() {
+        given("FT.CREATE i SCHEMA n NUMERIC SORTABLE", "HSET a n 1", "HSET b m 1", "HSET c n 2");
+        for (String steps : List.of("FILTER @n>0", "APPLY @n+1 AS next", "LOAD * FILTER @n>0 LIMIT 0 2000", "FILTER @n>0 WITHCURSOR")) {
+            assertThat(ask("FT.AGGREGATE i * " + steps)).as(steps).startsWith("Could not find the value");
+        }
+        replies("FT.AGGREGATE i * FILTER exists(@n) APPLY @n+1 AS next", "[2 [n 1 next 2] [n 2 next 3]]");
         assertThat(ask("FT.AGGREGATE i * FILTER @m>")).startsWith("Syntax error");
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.modules.search.expression;
 
+import io.granary.slots.command.CommandException;
 import java.util.List;
 
 /** A part of an expression that has a value for each row. */
@@ -23,7 +24,8 @@ sealed interface Term {
         public Value evaluate(Fields row) {
             Value value = row.get(number);
             if (value == null) {
-                throw new MissingValueException(name);
+                throw new CommandException(
+                        "Could not find the value for a parameter name, consider using EXISTS if applicable for " + name);
             }
             return value.first();
         }

@@ -1,6 +1,5 @@
 package io.granary.modules.search.rows;
 
-import io.granary.modules.search.expression.MissingValueException;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -35,7 +34,6 @@ public final class Aggregation implements AutoCloseable {
     /** The mean length of a row in the latest part. */
     private long rowBytes;
     private boolean timedOut;
-    private boolean isStrict;
 
     /** Throws the error of the first step that cannot run. */
     public Aggregation(List<Step> steps, Documents documents, ReplyForm form, HeapShare share, RandomGenerator random) {
@@ -58,11 +56,6 @@ public final class Aggregation implements AutoCloseable {
         LAST
     }
 
-    /** Sets whether a missing field is an error in any row, because the client wants no partial results. */
-    public void strict(boolean wanted) {
-        isStrict = wanted;
-    }
-
     /** The time of the request is over: the next step writes what is there. */
     public void timeOut() {
         timedOut = true;
@@ -82,7 +75,7 @@ public final class Aggregation implements AutoCloseable {
         form.begin(reply);
         long mark = reply.buffer().mark();
         Row row = null;
-        while (rows < max && (row = next()) != null) {
+        while (rows < max && (row = pipeline.next()) != null) {
             rows++;
             out.write(row);
         }
@@ -113,19 +106,6 @@ public final class Aggregation implements AutoCloseable {
      */
     public long expectedBytes(long max) {
         return rowBytes * Math.min(pipeline.rowsLeft(), max);
-    }
-
-    /** The next row. As in Redis, the reply ends at a row that lacks a field of an expression, unless it is the first row. */
-    private @Nullable Row next() {
-        try {
-            return pipeline.next();
-        } catch (MissingValueException missing) {
-            if (rows == 0 || isStrict) {
-                throw missing;
-            }
-            run.dropRow();
-            return null;
-        }
     }
 
     /** Moves the rows after the mark to those of earlier steps. */

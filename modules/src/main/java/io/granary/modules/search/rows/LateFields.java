@@ -1,6 +1,5 @@
 package io.granary.modules.search.rows;
 
-import io.granary.modules.search.expression.MissingValueException;
 import io.granary.modules.search.rows.Step.Loaded;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
@@ -78,15 +77,11 @@ public record LateFields(List<Step> early, List<Loaded> fields, boolean all) {
             boolean more = true;
             while (more) {
                 run.proceed(random);
-                try {
-                    Row row = pipeline.next();
-                    if (row != null) {
-                        page.add(row.document);
-                    }
-                    more = row != null || run.isPaused();
-                } catch (MissingValueException _) {
-                    // a part of the reply ends at this row, and a cursor goes on after it
+                Row row = pipeline.next();
+                if (row != null) {
+                    page.add(row.document);
                 }
+                more = row != null || run.isPaused();
             }
             return page.build().toArray();
         }

@@ -72,7 +72,7 @@ public final class SearchService implements NodeFeature {
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), condition.budget(), faults);
         local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings, deleting);
         connections = new ShardConnections(connector);
-        aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
+        aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
         Definitions changes = new Definitions(definitions, keyspace);
         Shards shards = new Shards("SEARCH", view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
