@@ -2,6 +2,7 @@ package io.granary.node.shards;
 
 import static io.granary.node.config.Latin1.bytes;
 
+import io.granary.gossip.NodeId;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -9,6 +10,8 @@ import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A request that {@link Shards} sends to nodes. The threads that get their replies take the heap for them before they decode them. */
@@ -25,6 +28,9 @@ final class ShardQuestion implements AutoCloseable {
     final String note;
 
     final long endNanos;
+
+    /** The nodes that have turned out not to run Granary. Only the thread that asks uses this set. */
+    final Set<NodeId> foreign = new HashSet<>();
 
     private final RowMemory memory;
     private @Nullable CommandException refusal;

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +44,8 @@ public final class Shards {
     /** The beginning of the error of Redis, Valkey and older releases, which cannot answer a shard's request. */
     private static final String FOREIGN = "ERR unknown subcommand";
     /**
-     * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index,
-     * cannot confirm what they have read, or do not run Granary.
+     * The beginnings of errors after which the slots are asked for again: the node still loads, has not heard of the index, cannot confirm
+     * what it has read, or does not run Granary.
      */
     private static final List<String> LATER = List.of("UNKNOWNINDEX", "LOADING", "MASTERDOWN", "TRYAGAIN", FOREIGN);
     /** After so many tries, no replica has answered for a node that does not run Granary. */
@@ -219,7 +218,6 @@ public final class Shards {
         }
     }
 
-    /** @param round if it is not the first one, replicas answer for primaries that have failed */
     private List<Part> askOnce(ClusterView now, ShardQuestion question, SlotSet missing, int round) throws InterruptedException {
         List<Asked> asked = new ArrayList<>();
         List<Part> parts = new ArrayList<>();
@@ -230,10 +228,15 @@ public final class Shards {
                 if (wanted.isEmpty()) {
                     continue;
                 }
-                NodeView node = serving(now, owner.getKey(), round);
-                if (node.is(NodeFlag.FAIL)) {
+                NodeView primary = owner.getKey();
+                if (primary.is(NodeFlag.FAIL) && now.replicasOf(primary.id()).stream().allMatch(NodeView::isUnreachable)) {
                     throw new CommandException(UNSERVED + ": the owner of the slots " + wanted + " has failed, and has no replica");
                 }
+                if (primary.isUnreachable()) {
+                    // its replicas may lack acknowledged writes, so these slots wait for the failover
+                    continue;
+                }
+                NodeView node = question.foreign.contains(primary.id()) ? substitute(now, primary, round) : primary;
                 if (node.id().equals(now.myself().id())) {
                     mine = wanted;
                 } else {
@@ -250,6 +253,9 @@ public final class Shards {
                 Frame reply = await(each, question);
                 if (reply != null) {
                     parts.add(part(reply));
+                }
+                if (reply instanceof Frame.ErrorFrame error && error.text().startsWith(FOREIGN)) {
+                    question.foreign.add(each.node.id());
                 }
             }
         } finally {
@@ -338,14 +344,9 @@ public final class Shards {
         return null;
     }
 
-    /** The node that is asked for the slots of a primary. The first round asks the primary, and later rounds its replicas in turn. */
-    private static NodeView serving(ClusterView now, NodeView primary, int round) {
-        if (round == 0 && !primary.isUnreachable()) {
-            return primary;
-        }
-        // a primary that is only slow, or has handed over slots, has its turn again
-        List<NodeView> alive = Stream.concat(Stream.of(primary), now.replicasOf(primary.id()).stream())
-                .filter(node -> !node.isUnreachable()).toList();
+    /** The node that is asked for the slots of a primary that does not run Granary: its replicas in turn, or itself if it has none. */
+    private static NodeView substitute(ClusterView now, NodeView primary, int round) {
+        List<NodeView> alive = now.replicasOf(primary.id()).stream().filter(node -> !node.isUnreachable()).toList();
         return alive.isEmpty() ? primary : alive.get(round % alive.size());
     }
 

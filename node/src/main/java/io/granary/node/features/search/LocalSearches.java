@@ -212,7 +212,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
                 done.accept(reply);
             });
         } catch (RejectedExecutionException _) {
-            // while the node stops, the others ask its replica
+            // while the node stops, the others ask again until it has a successor
             done.accept(replies.write(reply -> ServedSlots.answerForNone(reply, closed ? reply::nullBulk : () -> reply.error(TOO_MANY))));
         }
     }

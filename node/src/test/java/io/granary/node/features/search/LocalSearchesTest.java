@@ -123,7 +123,7 @@ class LocalSearchesTest {
         }
     }
 
-    /** The node that asks then tries a replica. */
+    /** The node that asks then waits for a successor. */
     @Test
     void aNodeThatStopsAnswersForNoSlot() {
         List<String> answers = new ArrayList<>();

@@ -103,7 +103,7 @@ class ProtectedSearchTest {
 
     @Simulated
     @Tag("system")
-    void aReplicaAnswersForADeadPrimaryButDoesNotHaveItsCursors() throws IOException {
+    void theSuccessorOfADeadPrimaryAnswersButDoesNotHaveItsCursors() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000");
                 Connection client = Connection.to(cluster.node(0).port());
                 Connection dying = Connection.to(cluster.node(2).port())) {
@@ -144,6 +144,26 @@ class ProtectedSearchTest {
             cluster.node(3).start();
 
             assertThat(client.ask("FT.SEARCH", "books", "*", "TIMEOUT", "5000")).isInstanceOf(Frame.ErrorFrame.class);
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void aLaggingReplicaDoesNotAnswerForADeadPrimary() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
+                        3, 1, "--cluster-promise", "off", "--cluster-replica-no-failover", "yes", "--cluster-require-full-coverage", "no");
+                Connection client = Connection.to(cluster.node(1).port());
+                Connection owner = Connection.to(cluster.node(0).port())) {
+            assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");
+            assertThat(owner.ask("HSET", "{b}1", "town", "Ulm").text()).isEqualTo("1");
+            assertThat(owner.ask("WAIT", "1", "10000").text()).isEqualTo("1");
+            assertThat(owner.ask("ACL", "SETUSER", "default", "-psync", "-sync").text()).isEqualTo("OK");
+            assertThat(owner.ask("CLIENT", "KILL", "TYPE", "replica").text()).isEqualTo("1");
+            assertThat(owner.ask("HSET", "{b}2", "town", "Ulm").text()).isEqualTo("1");
+            assertThat(client.ask("FT.SEARCH", "books", "*", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("2");
+            cluster.node(0).stop();
+
+            assertThat(client.cli("FT.SEARCH", "books", "*", "LIMIT", "0", "0")).startsWith("(error) CLUSTERDOWN Hash slot not served");
         }
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
@@ -164,6 +165,24 @@ class LabelQueriesTest {
             ask(replica, "CLUSTER FAILOVER");
             await().until(() -> cluster.node(3).view().isMine(Integer.parseInt(slot)));
             assertThat(keys(replica)).isEqualTo(keys);
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void aReplicaAnswersForAPrimaryThatRunsRedis() {
+        try (LiveServer primary = LiveServer.Kind.REDIS.startOwningAllSlots("--repl-diskless-sync-delay", "0");
+                TestNode replica = TestNode.start("--cluster-enabled", "yes", "--cluster-promise", "off");
+                Connection redis = primary.connect();
+                Connection client = replica.connect()) {
+            String id = ask(redis, "CLUSTER MYID").text();
+            ask(client, "CLUSTER MEET 127.0.0.1 " + primary.port());
+            await().until(() -> ask(client, "CLUSTER INFO").text().contains("cluster_slots_ok:16384"));
+            assertThat(client.cli("TS.QUERYINDEX", "a=b")).contains("CLUSTERDOWN", "does not run Granary");
+
+            assertThat(client.cli("CLUSTER", "REPLICATE", id)).isEqualTo("OK");
+            await().until(() -> ask(client, "INFO replication").text().contains("master_link_status:up"));
+            assertThat(client.cli("TS.QUERYINDEX", "a=b")).isEqualTo("(empty array)");
         }
     }
 }
