@@ -22,7 +22,9 @@ import io.granary.slots.packed.ListpackDialect;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +66,8 @@ final class KeyMigration {
     private final Transfer transfer;
     private final String name;
     private final Keyspace keyspace;
+    /** For the keys of the present piece that have any. */
+    private final Map<byte[], KeyAttributes> attributes = new IdentityHashMap<>();
     private TargetConnection target;
     private int targetReplicas;
     private boolean returnsKeys;
@@ -199,6 +203,7 @@ final class KeyMigration {
         returnsKeys = member != null && returnsKeysTo(member);
         preventOldValues();
         doubled = true;
+        attributes.clear();
         long bytes = 0;
         int next = from;
         while (next < transfer.keys().size() && sent.size() < PIECE_KEYS && bytes < PIECE_BYTES) {
@@ -210,11 +215,15 @@ final class KeyMigration {
                 bytes += length;
             }
         }
-        if (targetReplicas > 0 && !sent.isEmpty()) {
+        flushWithWait(!sent.isEmpty());
+        return next;
+    }
+
+    private void flushWithWait(boolean wrote) throws TransferException {
+        if (targetReplicas > 0 && wrote) {
             put(RequestEncoder.encode("WAIT", Integer.toString(targetReplicas), Long.toString(REPLICAS_MS)));
         }
         target.flush(transfer.timeoutMs());
-        return next;
     }
 
     /** The target of a move must get no value that a failover takes back, or that clients have changed at another node since. */
@@ -306,6 +315,10 @@ final class KeyMigration {
                     return 0;
                 }
                 payload = ValuePayload.of(receiver, store, record, services.codecs().packsStrings(), arena);
+                KeyAttributes ofKey = KeyAttributes.of(key, store, record, keyspace.numbers().areDistributed(transfer.database()));
+                if (ofKey != null) {
+                    attributes.put(key, ofKey);
+                }
             } finally {
                 lock.unlock();
             }
@@ -348,6 +361,7 @@ final class KeyMigration {
     private void settle(List<byte[]> sent) throws TransferException {
         String refused = null;
         List<byte[]> arrived = new ArrayList<>();
+        List<KeyAttributes> pending = new ArrayList<>();
         TransferException broken = null;
         boolean refusedButThere = false;
         try {
@@ -356,7 +370,12 @@ final class KeyMigration {
                 refused = refused == null ? line : refused;
                 refusedButThere |= line != null && (resent || line.startsWith("UNCONFIRMED") || line.startsWith("BUSYKEY"));
                 if (line == null) {
-                    arrived.add(key);
+                    KeyAttributes ofKey = attributes.get(key);
+                    if (ofKey == null) {
+                        arrived.add(key);
+                    } else {
+                        pending.add(ofKey);
+                    }
                     mayReconnect = false;
                     if (returnsKeys) {
                         // an owner accepts a key that it lacks only if it has reversed the migration
@@ -364,9 +383,10 @@ final class KeyMigration {
                     }
                 }
             }
-            if (targetReplicas > 0 && !sent.isEmpty()) {
-                target.readLine(transfer.timeoutMs() + REPLICAS_MS);
-            }
+            readWait(!sent.isEmpty());
+            String line = pending.isEmpty() ? null : sendAttributes(pending, arrived);
+            refused = refused == null ? line : refused;
+            refusedButThere |= line != null;
         } catch (TransferException e) {
             broken = e;
         }
@@ -381,6 +401,31 @@ final class KeyMigration {
         }
         if (broken != null) {
             throw broken;
+        }
+    }
+
+    /** Completes restored keys, and adds them to those that have arrived. Returns the first error of the target, or null. */
+    private @Nullable String sendAttributes(List<KeyAttributes> pending, List<byte[]> arrived) throws TransferException {
+        for (KeyAttributes each : pending) {
+            each.write(target, transfer.timeoutMs());
+        }
+        flushWithWait(true);
+        String refused = null;
+        for (KeyAttributes each : pending) {
+            String line = each.readRefusal(target, transfer.timeoutMs());
+            if (line == null || each.hasExpired(services.clock().unixMs())) {
+                arrived.add(each.key());
+            } else if (refused == null) {
+                refused = line;
+            }
+        }
+        readWait(true);
+        return refused;
+    }
+
+    private void readWait(boolean wrote) throws TransferException {
+        if (targetReplicas > 0 && wrote) {
+            target.readLine(transfer.timeoutMs() + REPLICAS_MS);
         }
     }
 
