@@ -269,7 +269,7 @@ public final class Eviction {
     private boolean mayEvict(SlotStore store, long record) {
         // While keys change their groups, a record may still count for this group although another policy already protects it.
         boolean leaves = group != MemoryGroups.ANY && keyspace.isRegrouping() && store.groupByName(record) != group;
-        if (leaves || !MemoryGroups.covers(group, store.header(record)) || ReservedKeys.contains(store, record)
+        if (leaves || !MemoryGroups.covers(group, store.header(record)) || ReservedKeys.isNeverEvicted(store, record)
                 || (spared != null && spared.test(store.hash(record)))) {
             return false;
         }

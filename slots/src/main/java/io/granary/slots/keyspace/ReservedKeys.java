@@ -10,6 +10,9 @@ public final class ReservedKeys {
     /** The beginning of the names of keys with changes. */
     public static final String PREFIX = "__granary:queue:";
 
+    /** The beginning of the names of streams with changes that a database has refused. Apart from eviction, they are ordinary keys. */
+    public static final String REJECTED = "__granary:rejected:";
+
     /** The beginning of the names of keys with the definitions of search indexes. */
     public static final String INDEXES = "__granary:indexes";
 
@@ -21,6 +24,7 @@ public final class ReservedKeys {
 
     private static final byte[] MARK_BYTES = MARK.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] REJECTED_BYTES = REJECTED.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] INDEXES_BYTES = INDEXES.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FOLLOWING_BYTES = FOLLOWING.getBytes(StandardCharsets.US_ASCII);
 
@@ -65,7 +69,10 @@ public final class ReservedKeys {
                 && MemorySegment.mismatch(key, offset, offset + prefix.length, MemorySegment.ofArray(prefix), 0, prefix.length) < 0;
     }
 
-    static boolean contains(SlotStore store, long record) {
-        return contains(store.memory(), store.keyOffset(record), store.keyLength(record));
+    static boolean isNeverEvicted(SlotStore store, long record) {
+        MemorySegment memory = store.memory();
+        long offset = store.keyOffset(record);
+        int length = store.keyLength(record);
+        return contains(memory, offset, length) || (length > REJECTED_BYTES.length && beginsWith(REJECTED_BYTES, memory, offset));
     }
 }

@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeQueue {
 
-    /** The beginning of the names of the streams with refused changes. */
-    private static final String REJECTED = "__granary:rejected:";
-    private static final int REJECTED_MAX = 1000;
     /** So many names of postponed changes are passed over at once, because the slot is locked meanwhile. */
     private static final int POSTPONED_MAX = 5000;
 
@@ -66,7 +63,7 @@ final class ChangeQueue {
     }
 
     private byte[] rejected(int slot) {
-        return bytes(REJECTED + source.name() + ":{" + tags.of(slot) + "}");
+        return bytes(ReservedKeys.REJECTED + source.name() + ":{" + tags.of(slot) + "}");
     }
 
     /** The number of changes. It may be wrong by a few, and is corrected regularly. */
@@ -180,10 +177,10 @@ final class ChangeQueue {
         return true;
     }
 
-    /** Keeps a change that the source refuses for good, for an operator. */
+    /** Keeps a change that the source refuses for good, until an operator deletes it. */
     void reject(Entry entry, String reason, InternalCommands commands) {
         commands.run(
-                bytes("XADD"), rejected(entry.slot()), bytes("MAXLEN"), bytes(Integer.toString(REJECTED_MAX)), bytes("*"),
+                bytes("XADD"), rejected(entry.slot()), bytes("*"),
                 bytes("key"), entry.key(), bytes("error"), reason.getBytes(StandardCharsets.UTF_8),
                 bytes("version"), bytes(Long.toString(entry.version())), bytes("change"), entry.encoded());
     }

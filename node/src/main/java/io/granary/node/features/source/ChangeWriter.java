@@ -298,10 +298,11 @@ final class ChangeWriter {
         commands.inOwnSlot(entry.slot(), () -> {
             // a row that was read before the source had the change is out of date
             written.accept(key);
-            boolean newest = queue.remove(entry, commands);
             if (refusal != null && !heard) {
+                // first, so that the change stays in the queue if there is no memory for this
                 queue.reject(entry, refusal, commands);
             }
+            boolean newest = queue.remove(entry, commands);
             if (refusal != null && newest && source.definition().writes() == Writes.THROUGH) {
                 // the next read gets what the source has
                 commands.run("DEL".getBytes(StandardCharsets.US_ASCII), entry.key());

@@ -207,6 +207,24 @@ final class WritingChangesTest {
     }
 
     @Test
+    void refusedChangesAreNeitherTrimmedNorEvicted() {
+        service.status(422);
+        assertThat(ask("SET", "late:first", "x")).isEqualTo("OK");
+        await().until(() -> !client.request("KEYS", "__granary:rejected:late:*").frame().items().isEmpty());
+        String stream = client.request("KEYS", "__granary:rejected:late:*").frame().items().getFirst().text();
+        String fill = "for i = 1, 2000 do redis.call('XADD', KEYS[1], '*', 'key', i) end return redis.call('XLEN', KEYS[1])";
+        assertThat(ask("EVAL", fill, "1", stream)).isEqualTo("2001");
+
+        assertThat(ask("SET", "late:last", "x")).isEqualTo("OK");
+        await().until(() -> ask("INFO", "sources").contains("rejected=2,"));
+        assertThat(ask("XLEN", stream)).isEqualTo("2002");
+
+        assertThat(ask("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "1")).isEqualTo("OK");
+        await().until(() -> ask("SET", "other", "x").startsWith("OOM"));
+        assertThat(ask("XLEN", stream)).isEqualTo("2002");
+    }
+
+    @Test
     void aClientOfWriteThroughGetsItsReplyWhenTheSourceHasTheChange() {
         try (Connection other = Connection.raw(node)) {
             service.whileSilent(() -> {
