@@ -77,7 +77,7 @@ public final class Leaving {
     }
 
     /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */
-    public Optional<NodeReport> waitingPrimary() {
+    private Optional<NodeReport> waitingPrimary() {
         return survey.primaries().stream()
                 .filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
                         && (survey.involved(problem).contains(leaver) || leaver.follows(primary)))).findFirst();

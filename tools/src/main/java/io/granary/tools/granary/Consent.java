@@ -16,10 +16,10 @@ final class Consent {
     @Option(names = {"--yes", "-y", "--cluster-yes"}, description = "answer yes to all prompts")
     private boolean given;
 
-    /** States what a command gives up, if anything. It asks only at a terminal, because scripts call this command without {@code --yes}. */
-    void requireAtTerminal(Screen screen, List<String> losses) throws IOException {
-        losses.forEach(screen::sayAlways);
-        if (!losses.isEmpty() && GranaryCli.onTerminal()) {
+    /** States what a command gives up, and asks, unless it gives up nothing. */
+    void requireFor(Screen screen, List<String> losses) throws IOException {
+        if (!losses.isEmpty()) {
+            losses.forEach(screen::sayAlways);
             require(screen, "Do this?");
         }
     }

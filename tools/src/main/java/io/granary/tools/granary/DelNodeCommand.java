@@ -26,8 +26,7 @@ import picocli.CommandLine.Parameters;
             "Removes a node without slots from its cluster.",
             "If the node is a named voter, its vote first passes to a non-voting member; if there is none, the voter list shrinks. "
                     + "Its replicas are reassigned, the other nodes forget it, and it is reset. This also works if the node is down. "
-                    + "If it may have the only copy of some writes, the command warns, and asks for confirmation in a terminal. It "
-                    + "always asks if a primary is waiting for the node's data."})
+                    + "If it may have the only copy of some writes, the command says so, and asks for confirmation."})
 final class DelNodeCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] NODE",
@@ -73,18 +72,11 @@ final class DelNodeCommand implements Callable<Integer> {
 
     /** Requires that each node can leave, states the losses, and asks once. */
     private void agree(List<Leaving> leavings) throws IOException {
-        Screen screen = options.screen();
         Optional<String> objection = leavings.stream().flatMap(leaving -> leaving.objection().stream()).findFirst();
         if (objection.isPresent()) {
             throw new IOException(objection.get() + "; nothing was changed");
         }
-        List<String> losses = leavings.stream().flatMap(leaving -> leaving.loss().stream()).toList();
-        if (leavings.stream().anyMatch(leaving -> leaving.waitingPrimary().isPresent())) {
-            losses.forEach(screen::sayAlways);
-            options.consent().require(screen, "Do this?");
-        } else {
-            options.consent().requireAtTerminal(screen, losses);
-        }
+        options.consent().requireFor(options.screen(), leavings.stream().flatMap(leaving -> leaving.loss().stream()).toList());
     }
 
     private Map<String, Object> remove(Survey survey, NodeReport leaver, Links links) throws IOException {

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "Promotes a replica to primary.",
             "By default this is a planned failover, which loses no writes. The command returns when all nodes know the new primary. "
                     + "--all-of drains a host for maintenance by failing over each of its primaries to another host. --force and "
-                    + "--takeover report which writes may be lost, and ask for confirmation in a terminal."})
+                    + "--takeover report which writes may be lost, and ask for confirmation."})
 final class FailoverCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] NODE",
@@ -61,7 +61,7 @@ final class FailoverCommand implements Callable<Integer> {
         private boolean force;
         @Option(names = "--takeover",
                 description = "skip the election, for use when a majority of the voters is down. Replaces named voters like `granary "
-                        + "voters --force`, and always asks for confirmation")
+                        + "voters --force`")
         private boolean takeover;
 
         Manner manner() {
@@ -120,7 +120,7 @@ final class FailoverCommand implements Callable<Integer> {
      */
     private List<NodeReport> agree(Survey survey, List<String> losses) throws IOException {
         if (manner() != Manner.TAKEOVER || !survey.voters().lackMajority()) {
-            options.consent().requireAtTerminal(options.screen(), losses);
+            options.consent().requireFor(options.screen(), losses);
             return List.of();
         }
         List<NodeReport> voters = survey.voters().survivors();

@@ -28,8 +28,7 @@ import picocli.CommandLine.Parameters;
                     + "nodes roll back, even if this command has been interrupted.",
             "On a standby, this is a planned switchover: the old site becomes the standby, without a full resync. Writes are briefly "
                     + "rejected, but none are lost. Once the old site is fenced, the nodes complete the switchover after any failure. "
-                    + "If the standby lacks settings of the active site, the command lists them and asks for confirmation in a "
-                    + "terminal."})
+                    + "If the standby lacks settings of the active site, the command lists them and asks for confirmation."})
 final class TakeOverCommand implements Callable<Integer> {
 
     private static final int LAG_MS_MAX = 1000;
@@ -78,7 +77,7 @@ final class TakeOverCommand implements Callable<Integer> {
                         + "; granary following shows how far it is");
             }
             if (pair != null) {
-                options.consent().requireAtTerminal(options.screen(), pair.difference().stream().toList());
+                options.consent().requireFor(options.screen(), pair.difference().stream().toList());
             }
             // the limits of memory groups apply to the copied keys only from now on
             limits.check(survey, options).requireNoExcess(pair != null);

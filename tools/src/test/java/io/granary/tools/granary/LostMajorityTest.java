@@ -26,7 +26,8 @@ class LostMajorityTest extends EmbeddedStories {
                 + " --fix-with-unreachable-primaries";
         assertThat(advice).contains(promotion);
         assertThat(Run.expecting(3, "status", any).firstLine()).endsWith(promotion);
-        assertThat(Run.expecting(1, "failover", any, down, "--force", "--timeout", "2").err()).contains("--takeover needs no votes");
+        assertThat(Run.expecting(1, "failover", any, down, "--force", "--yes", "--timeout", "2").err())
+                .contains("--takeover needs no votes");
         assertThat(Run.following(ExitCode.UNHEALTHY, promotion + " --yes").out())
                 .contains("its replica " + replica + " takes over with 0 keys; writes that this replica lacks are lost");
         assertThat(Run.expecting(3, "status", any).firstLine()).startsWith("All slots are served; 1 node is down");

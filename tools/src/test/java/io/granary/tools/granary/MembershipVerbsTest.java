@@ -84,7 +84,7 @@ class MembershipVerbsTest {
         tell(replica, "CONFIG", "SET", "cluster-replica-no-failover", "yes");
         cluster.node(2).stop();
 
-        Run.expecting(0, "failover", any, replica.address(), "--takeover");
+        Run.expecting(0, "failover", any, replica.address(), "--takeover", "--yes");
 
         assertThat(role(replica)).isEqualTo("role:master");
     }

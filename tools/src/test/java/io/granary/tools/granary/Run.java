@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -33,6 +34,17 @@ public record Run(int code, String out, String err) {
         Run run = of(arguments);
         assertThat(run.code()).as("%s%n%s%n%s", String.join(" ", arguments), run.out, run.err).isEqualTo(code);
         return run;
+    }
+
+    /** As {@link #expecting}, in a script whose standard input is empty. */
+    public static Run withoutInput(int code, String... arguments) {
+        InputStream keyboard = System.in;
+        System.setIn(InputStream.nullInputStream());
+        try {
+            return expecting(code, arguments);
+        } finally {
+            System.setIn(keyboard);
+        }
     }
 
     /** Runs the last command that an advice names, which must succeed. Its arguments have no blanks. */

@@ -33,7 +33,7 @@ class SuccessorTest extends EmbeddedStories {
     }
 
     @Simulated
-    void aScriptLearnsTheGapOfAForcedFailoverAndIsNotAsked() throws IOException {
+    void aScriptLearnsTheGapOfAForcedFailoverAndHasToAcceptIt() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(1, 1);
         tell(0, "SET", "key", "first");
         await().until(() -> cluster.node(1).view().myself().offset() > 0);
@@ -41,10 +41,29 @@ class SuccessorTest extends EmbeddedStories {
         tell(0, "CLIENT", "KILL", "TYPE", "replica");
         tell(0, "SET", "key", "x".repeat(5000));
 
-        Run run = Run.expecting(0, "failover", address(1), "--force", "--json");
+        assertThat(Run.withoutInput(1, "failover", address(1), "--force").err()).contains("nothing was changed; --yes accepts");
+        assertThat(cluster.node(1).view().myself().isPrimary()).isFalse();
+        Run run = Run.withoutInput(0, "failover", address(1), "--force", "--json", "--yes");
 
         assertThat(run.err()).containsPattern(address(1) + " lacks are lost; " + address(0) + " is 5,\\d+ bytes ahead");
         assertThat(run.json().get("ok").asBoolean()).isTrue();
+    }
+
+    @Simulated
+    void aScriptHasToAcceptTheRemovalOfANodeThatMayHaveTheOnlyCopy() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(1, 3);
+        String spare = address(3);
+        String id = cluster.node(2).id().hex();
+        Run.withoutInput(0, "del-node", address(1), spare);
+        cluster.node(0).stop();
+
+        Run refused = Run.withoutInput(1, "del-node", address(1), id);
+
+        assertThat(refused.out()).contains("only " + address(2) + " has are lost");
+        assertThat(refused.err()).contains("nothing was changed; --yes accepts");
+        assertThat(tell(1, "CLUSTER", "NODES")).contains(id);
+        Run.withoutInput(0, "del-node", address(1), id, "--yes");
+        assertThat(tell(1, "CLUSTER", "NODES")).doesNotContain(id);
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Clients.Experience;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -38,19 +37,13 @@ class VotersVerbTest extends WithOperator {
         for (SimulatedServer server : site.servers()) {
             typed = typed.replace("@" + site.servers().indexOf(server), server.address());
         }
-        InputStream keyboard = System.in;
-        System.setIn(InputStream.nullInputStream());
-        try {
-            Run run = Run.expecting(exitCode, (typed + " --timeout 15 -a " + Site.OLD_PASSWORD).split(" "));
-            String printed = run.out() + run.err();
-            for (SimulatedServer server : site.servers()) {
-                printed = printed.replace(server.address(), "@" + site.servers().indexOf(server));
-            }
-            Simulation.note("$ " + command + "\n" + printed);
-            return printed;
-        } finally {
-            System.setIn(keyboard);
+        Run run = Run.withoutInput(exitCode, (typed + " --timeout 15 -a " + Site.OLD_PASSWORD).split(" "));
+        String printed = run.out() + run.err();
+        for (SimulatedServer server : site.servers()) {
+            printed = printed.replace(server.address(), "@" + site.servers().indexOf(server));
         }
+        Simulation.note("$ " + command + "\n" + printed);
+        return printed;
     }
 
     private static List<String> voters(String printed) {
@@ -168,7 +161,7 @@ class VotersVerbTest extends WithOperator {
                 clients.fill();
                 int survivor = way.contains("@0") ? 0 : 2;
                 lose(site, 1, 2 - survivor);
-                assertThat(type(site, 3, "del-node @" + survivor + " @1")).contains("no majority of the voters runs");
+                assertThat(type(site, 3, "del-node @" + survivor + " @1 --yes")).contains("no majority of the voters runs");
                 assertThat(type(site, 3, "fix @" + survivor + " --yes")).contains("lost for good");
                 assertThat(type(site, 1, way)).contains("are lost", "must stay off", "nothing was changed");
                 assertThat(type(site, 3, "voters @" + survivor)).contains("@1 (down)", "No majority");

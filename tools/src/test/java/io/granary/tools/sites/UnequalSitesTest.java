@@ -41,6 +41,7 @@ class UnequalSitesTest extends TwoSites {
                 new Shape(1, 0), List.of());
         granary("follow", eu.address(), us.address(), "--standby");
 
+        assertThat(Run.withoutInput(1, "take-over", us.address()).err()).contains("nothing was changed; --yes accepts");
         assertThat(granary("take-over", us.address()).out())
                 .containsSubsequence("lacks appendonly yes, cluster-databases 4, sentinel-port,", "has taken over");
         Pause.ms(NOTICED_MS);
