@@ -24,7 +24,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,7 @@ final class KeyMigration {
     private final String name;
     private final Keyspace keyspace;
     /** For the keys of the present piece that have any. */
-    private final Map<byte[], KeyAttributes> attributes = new IdentityHashMap<>();
+    private final IdentityHashMap<byte[], KeyAttributes> attributes = new IdentityHashMap<>();
     private TargetConnection target;
     private int targetReplicas;
     private boolean returnsKeys;
