@@ -514,10 +514,12 @@ final class Steps {
     /** Whether this node may change the slot now. A pause of writes waits for what has begun before it ({@code OwnChanges}). */
     private boolean mayChange(int slot) {
         NodeCondition condition = services.condition();
+        // the hold of a hand-over ends after the view shows the new owner, so the view is read last
+        boolean held = condition.holds(slot);
         ClusterView view = services.view();
         if (!inForce.getAsBoolean()) {
             refusal = new Ended("the cluster follows another server, or none");
-        } else if (condition.halted() || condition.loading() || (condition.readOnly() && view.isMine(slot)) || condition.holds(slot)) {
+        } else if (condition.halted() || condition.loading() || (condition.readOnly() && view.isMine(slot)) || held) {
             refusal = new Retryable("TRYAGAIN slot " + slot + " cannot be changed at this moment");
         } else if (!view.isMine(slot)) {
             NodeView owner = view.owner(slot);

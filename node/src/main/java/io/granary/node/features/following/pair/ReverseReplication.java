@@ -132,7 +132,7 @@ final class ReverseReplication {
     }
 
     private boolean hasHistory(Position position) {
-        ReplicationLog history = services.history();
-        return history.ids().continues(position.id(), position.offset() + 1) && history.offset() >= position.offset();
+        ReplicationLog.Position own = services.history().position();
+        return own.ids().continues(position.id(), position.offset() + 1) && own.offset() >= position.offset();
     }
 }

@@ -2,6 +2,7 @@ package io.granary.node.features.following.pair;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
+import io.granary.node.condition.Restrictions;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.Pair;
@@ -12,6 +13,7 @@ import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.UpstreamServers;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.replication.ReplicationLog;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.List;
@@ -68,10 +70,11 @@ record SiteReport(
         SiteState state = following.state();
         Site site = following.site();
         Loss loss = site == null ? null : site.loss();
+        // A held slot may have its next owner already. Its hold ends after the view shows that, so the view is read last.
+        Restrictions.State restrictions = services.dispatch().get().condition().restrictions().state();
         ClusterView view = services.view().get();
-        // a slot that is being handed over may have its next owner already
-        SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !services.dispatch().get().condition().holds(slot))
-                : SlotSet.EMPTY;
+        SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !restrictions.holds(slot)) : SlotSet.EMPTY;
+        ReplicationLog.Position position = services.history().position();
         List<Server> nodes = view.nodes().stream().filter(node -> !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
                 .map(node -> Server.of(node.toldIp(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
         return String.join("\n",
@@ -83,8 +86,8 @@ record SiteReport(
                 "nodes:" + Server.text(nodes),
                 "version:" + services.travelling().version(),
                 "offer:" + SiteCapabilities.of(services.configuration()).text(),
-                "id:" + services.history().ids().id(),
-                "offset:" + services.history().offset(),
+                "id:" + position.ids().id(),
+                "offset:" + position.offset(),
                 "slots:" + slots);
     }
 
