@@ -57,7 +57,6 @@ final class ClusterBus {
     /** The most accepted links at once whose peer is not known as a node of the cluster. */
     static final int UNKNOWN_LINKS_MAX = 256;
 
-    private static final int CONNECT_TIMEOUT_MS = 5_000;
     private static final int REFUSED_MS = 1_000;
 
     /** Gets all events of the links, on the bus thread. */
@@ -209,22 +208,22 @@ final class ClusterBus {
     }
 
     /** Connects to a peer. The listener is told the result. A host name is resolved on another thread, because that may take long. */
-    void connect(long number, String host, int port) {
+    void connect(long number, String host, int port, int timeoutMs) {
         BusLink link = new BusLink(this, listener, number, false, new LinkGate(guard, BusGuard.target(host, port), complaints));
         links.put(number, link);
         linkCount = links.size();
         InetAddress address = IpAddress.parse(host);
         if (address != null) {
-            dial(link, new InetSocketAddress(address, port));
+            dial(link, new InetSocketAddress(address, port), timeoutMs);
         } else {
             threads.startVirtual("bus-lookup", () -> {
                 InetSocketAddress found = new InetSocketAddress(host, port);
-                thread().execute(() -> dial(link, found));
+                thread().execute(() -> dial(link, found, timeoutMs));
             });
         }
     }
 
-    private void dial(BusLink link, InetSocketAddress address) {
+    private void dial(BusLink link, InetSocketAddress address, int timeoutMs) {
         if (address.isUnresolved()) {
             lost(link, false);
             return;
@@ -238,7 +237,7 @@ final class ClusterBus {
                 .channel(transport.socket())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
                 .handler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {

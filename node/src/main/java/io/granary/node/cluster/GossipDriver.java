@@ -60,6 +60,7 @@ public final class GossipDriver {
     private static final long TICK_MS = 100;
     private static final long APPLIED_POLL_MS = 1;
     private static final long APPLIED_WAIT_MS = 5000;
+    private static final int MIN_CONNECT_TIMEOUT_MS = 5000;
     private static final long START_TIMEOUT_S = 30;
     static final Output.Answer STOPPED = new Output.Answer(0, null, "ERR the server is shutting down");
 
@@ -487,7 +488,7 @@ public final class GossipDriver {
         switch (output) {
             case Output.Connect(long link, String host, int busPort) when unsupported.contains(BusGuard.target(host, busPort)) ->
                 run(() -> handle(new Input.LinkDown(link, false)));
-            case Output.Connect(long link, String host, int busPort) -> bus.connect(link, host, busPort);
+            case Output.Connect(long link, String host, int busPort) -> bus.connect(link, host, busPort, connectTimeoutMs());
             case Output.Send(long link, BusMessage message) -> bus.send(link, BusEncoder.encode(message));
             case Output.Close(long link) -> bus.close(link);
             case Output.Save save -> store.save(save, this::saved);
@@ -506,6 +507,11 @@ public final class GossipDriver {
             case Output.Answer answer -> Objects.requireNonNull(questions.remove(answer.number())).complete(answer);
             case Output.Log(Output.Level level, String text) -> write(level, text);
         }
+    }
+
+    /** A TCP handshake takes one round trip, which may be up to half the node timeout. */
+    private int connectTimeoutMs() {
+        return Math.clamp(nodeTimeoutMs / 2, MIN_CONNECT_TIMEOUT_MS, Integer.MAX_VALUE);
     }
 
     private void inSyncChanged(InSyncState state) {

@@ -32,6 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The sockets of the bus, with a listener that records its calls. */
 final class ClusterBusTest {
 
+    private static final int CONNECT_MS = 5000;
+
     private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
 
     private final ClusterBus bus = new ClusterBus(
@@ -139,7 +141,7 @@ final class ClusterBusTest {
     @Test
     void aPortWithoutAListenerRefusesConnections() throws IOException, InterruptedException {
         int port = NodePorts.next();
-        bus.thread().execute(() -> bus.connect(7, "127.0.0.1", port));
+        bus.thread().execute(() -> bus.connect(7, "127.0.0.1", port, CONNECT_MS));
         assertThat(next()).isEqualTo("refused 7");
     }
 
@@ -147,7 +149,7 @@ final class ClusterBusTest {
     @ValueSource(strings = {"127.0.0.1", "localhost"})
     void aPeerThatHangsUpIsLostButHasNotRefused(String host) throws IOException, InterruptedException {
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            bus.thread().execute(() -> bus.connect(7, host, peer.getLocalPort()));
+            bus.thread().execute(() -> bus.connect(7, host, peer.getLocalPort(), CONNECT_MS));
             peer.accept().close();
             assertThat(next()).isEqualTo("connected 7 at 127.0.0.1");
             assertThat(next()).isEqualTo("lost 7");
@@ -157,7 +159,7 @@ final class ClusterBusTest {
     @Test
     void aLinkThatWasClosedIsNotReportedLost() throws IOException, InterruptedException {
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            bus.thread().execute(() -> bus.connect(7, "127.0.0.1", peer.getLocalPort()));
+            bus.thread().execute(() -> bus.connect(7, "127.0.0.1", peer.getLocalPort(), CONNECT_MS));
             try (Socket socket = peer.accept()) {
                 assertThat(next()).isEqualTo("connected 7 at 127.0.0.1");
                 bus.thread().execute(() -> bus.close(7));
@@ -171,7 +173,7 @@ final class ClusterBusTest {
     @Test
     void aPeerThatDoesNotReadIsGivenUpAtTheLimit() throws IOException, InterruptedException {
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            bus.thread().execute(() -> bus.connect(7, "127.0.0.1", peer.getLocalPort()));
+            bus.thread().execute(() -> bus.connect(7, "127.0.0.1", peer.getLocalPort(), CONNECT_MS));
             try (Socket _ = peer.accept()) {
                 assertThat(next()).isEqualTo("connected 7 at 127.0.0.1");
                 bus.thread().execute(() -> {

@@ -66,6 +66,18 @@ final class DistantClusterTest {
         serveFailOverAndMoveASlot(NODE_TIMEOUT_MS / 5);
     }
 
+    @Simulated
+    void aRestartedPrimaryReconnectsOverARoundTripOfTwoFifthsOfTheNodeTimeout() {
+        cluster = new DurableCluster(NODE_TIMEOUT_MS);
+        cluster.awaitCountedReplicas();
+        assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("1");
+        setRoundTrip(2 * NODE_TIMEOUT_MS / 5);
+        cluster.p1.kill(false);
+        cluster.p1.start();
+        Pause.ms(4 * NODE_TIMEOUT_MS);
+        assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("2");
+    }
+
     /** The other primaries answer each ping, but cannot store the new epoch that their pledges need. */
     @Simulated
     void theClusterStateIsNotOkWhileRequestsAreRefusedForLackOfALease() {
