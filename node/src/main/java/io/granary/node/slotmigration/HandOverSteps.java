@@ -155,6 +155,11 @@ final class HandOverSteps {
         return cluster.reaches(view -> isOwner(view, slots, wanted), AGREEMENT_MS_MAX);
     }
 
+    /** Waits for the end of a hand-over in which this node has given away some of these slots. Not for an event loop. */
+    void awaitEarlierGrant(SlotSet slots, long timeoutMs) {
+        cluster.reaches(view -> !view.handOvers().kept().intersects(slots), timeoutMs);
+    }
+
     private static boolean isOwner(ClusterView view, SlotSet slots, NodeId node) {
         NodeView owner = owner(view, slots);
         return owner != null && owner.id().equals(node);

@@ -178,6 +178,8 @@ final class SyncSlots {
         }
 
         private void prepare(BlockedClient client, MigrationJob.Plan plan) {
+            // The new owner may send slots back at once. If this wait ends in vain, the source has time left to read the refusal.
+            migrations.steps().awaitEarlierGrant(plan.slots(), migrations.settings().patienceMs() / 2);
             if (!migrations.steps().awaitOwner(plan.slots(), plan.source())) {
                 client.answer(reply -> reply.error("ERR Target node does not agree about current slot ownership"));
                 return;

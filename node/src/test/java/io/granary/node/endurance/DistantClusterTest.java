@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import static io.granary.node.endurance.DurableCluster.SLOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
@@ -75,6 +76,25 @@ final class DistantClusterTest {
         cluster.p1.kill(false);
         cluster.p1.start();
         Pause.ms(4 * NODE_TIMEOUT_MS);
+        assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("2");
+    }
+
+    @Simulated
+    void aSlotMovesBackWhileItsFirstMigrationIsStillClosing() {
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        cluster.awaitCountedReplicas();
+        assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("1");
+        // the target confirms its claim with this voter, or with the source
+        cluster.p3.disk().syncMs(400);
+        cluster.p1.disk().syncMs(400);
+        assertThat(cluster.beginsMoveTo(cluster.p2)).isTrue();
+        cluster.await("the target has the slot", () -> cluster.p2.view().isMine(SLOT));
+        assertThat(cluster.p1.view().handOvers().kept().contains(SLOT)).isTrue();
+
+        String slot = Integer.toString(SLOT);
+        assertThat(cluster.p2.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", cluster.p1.id().hex())).isEqualTo("OK");
+        cluster.await("the slot has left", () -> !cluster.p2.view().isMine(SLOT));
+        cluster.awaitWhole();
         assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("2");
     }
 

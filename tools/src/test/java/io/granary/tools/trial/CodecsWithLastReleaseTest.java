@@ -43,9 +43,7 @@ class CodecsWithLastReleaseTest {
             node.ask("SET", "m", "value");
 
             assertThat(node.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", oldId).text()).isEqualTo("OK");
-            // the target serves reads before the migration ends, and the slot cannot move back until then
-            await().until(() -> node.ask("CLUSTER", "GETSLOTMIGRATIONS").toString().contains("success"));
-            assertThat(old.ask("GET", "m")).isEqualTo("value");
+            await().ignoreExceptions().until(() -> old.ask("GET", "m").equals("value"));
             await().ignoreExceptions().until(() -> old.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", id).equals("OK"));
             await().until(() -> old.ask("DBSIZE").equals("0") && node.ask("GET", "m").text().equals("value"));
 
