@@ -249,6 +249,11 @@ public final class ClusterView {
         return node != null && !node.isUnreachable();
     }
 
+    /** Whether a majority regards a primary as failed, and none of its replicas can replace it. FAIL outlasts a restart, hence the link. */
+    public boolean hasLostShardOf(NodeView primary) {
+        return primary.is(NodeFlag.FAIL) && !primary.linked() && replicasOf(primary.id()).stream().allMatch(NodeView::isUnreachable);
+    }
+
     public List<LinkView> links() {
         return links;
     }

@@ -10,6 +10,7 @@ import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +38,8 @@ import java.util.stream.Stream;
  *
  * <p>A former owner would delete its keys of a closed slot when it sees the claim of the new one. The new owner therefore withholds its
  * claim until it has opened the slot there.
+ *
+ * <p>A holder that does not answer, or that refuses the login, is awaited without a timeout. Only an operator gives up its keys.
  */
 final class ReturningKeys implements AutoCloseable {
 
@@ -44,6 +47,17 @@ final class ReturningKeys implements AutoCloseable {
     private static final long MAX_POLL_MS = 1000;
     /** The result of a poll that has no answer yet. */
     private static final long UNKNOWN = -1;
+
+    /** A holder has refused this node's credentials or one of its commands. The message says what an operator has to do. */
+    static final class AccessDenied extends Exception {
+
+        private static final long serialVersionUID = 1L;
+
+        private AccessDenied(NodeView holder, NodeConnection.Refusal refusal) {
+            super("Node " + holder.address() + " may have keys of this slot, but refuses this node (" + refusal.text()
+                    + "). Set masterauth, and allow CLUSTER for masteruser", refusal);
+        }
+    }
 
     private final Supplier<ClusterView> view;
     private final KeyMoves moves;
@@ -72,7 +86,7 @@ final class ReturningKeys implements AutoCloseable {
     }
 
     /** Whether the holder of a slot may still have keys. Not for an event loop. */
-    boolean areAwaited(int slot) {
+    boolean areAwaited(int slot) throws AccessDenied {
         try (Holders holders = new Holders()) {
             return holders.keysOf(slot) != 0;
         }
@@ -105,20 +119,17 @@ final class ReturningKeys implements AutoCloseable {
         scheduled.set(false);
         long pauseMs = MIN_POLL_MS;
         long before = 0;
+        Set<Integer> denied = new HashSet<>();
         try (Holders holders = new Holders()) {
             for (List<Integer> slots = awaitedSlots(); !slots.isEmpty() && !poller.isShutdown(); slots = awaitedSlots()) {
                 long left = 0;
                 for (int slot : slots) {
-                    if (withheld.remove(slot)) {
-                        if (holders.open(slot) == UNKNOWN || !announce.test(slot)) {
-                            withheld.add(slot);
+                    try {
+                        left += advance(holders, slot);
+                    } catch (AccessDenied failure) {
+                        if (denied.add(slot)) {
+                            log.warning("Slot " + slot + " stays open: " + failure.getMessage());
                         }
-                        continue;
-                    }
-                    long keys = holders.keysOf(slot);
-                    left += keys;
-                    if (keys == 0) {
-                        close.accept(slot);
                     }
                 }
                 pauseMs = left == before ? Math.min(pauseMs + 1 + (pauseMs / 10), MAX_POLL_MS) : MIN_POLL_MS;
@@ -126,6 +137,26 @@ final class ReturningKeys implements AutoCloseable {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
             }
         }
+    }
+
+    /** Announces the claim of a slot or closes it, if that is safe now. Returns the number of keys that the holder has reported. */
+    private long advance(Holders holders, int slot) throws AccessDenied {
+        if (withheld.remove(slot)) {
+            boolean announced = false;
+            try {
+                announced = holders.open(slot) != UNKNOWN && announce.test(slot);
+            } finally {
+                if (!announced) {
+                    withheld.add(slot);
+                }
+            }
+            return 0;
+        }
+        long keys = holders.keysOf(slot);
+        if (keys == 0) {
+            close.accept(slot);
+        }
+        return keys;
     }
 
     private interface Request {
@@ -138,14 +169,31 @@ final class ReturningKeys implements AutoCloseable {
 
         private final Map<NodeId, NodeConnection> connections = new HashMap<>();
 
-        long keysOf(int slot) {
+        /**
+         * Counts the keys of a slot at its holder. If there are none, ends the holder's import and counts again: a client that was
+         * redirected there earlier could otherwise still create a key.
+         */
+        long keysOf(int slot) throws AccessDenied {
+            return ask(slot, holder -> {
+                long keys = count(holder, slot);
+                if (keys != 0) {
+                    return keys;
+                }
+                if (holder.order("CLUSTER", "NODES").contains("[" + slot + "-<-")) {
+                    holder.order("CLUSTER", "SETSLOT", Integer.toString(slot), "STABLE");
+                }
+                return count(holder, slot);
+            });
+        }
+
+        private static long count(NodeConnection holder, int slot) throws IOException {
             // a holder that has just restarted may lack keys that its replica has
-            return ask(slot, holder -> holder.order("CLUSTER", "INFO").contains("cluster_state:ok")
-                    ? Long.parseLong(holder.order("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot))) : UNKNOWN);
+            return holder.order("CLUSTER", "INFO").contains("cluster_state:ok")
+                    ? Long.parseLong(holder.order("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot))) : UNKNOWN;
         }
 
         /** Makes a slot MIGRATING at a holder that still owns it. Returns 0 when a claim would delete no keys there. */
-        long open(int slot) {
+        long open(int slot) throws AccessDenied {
             NodeView myself = view.get().myself();
             return !myself.isPrimary() ? 0 : ask(slot, holder -> {
                 try {
@@ -160,7 +208,7 @@ final class ReturningKeys implements AutoCloseable {
         }
 
         /** Returns 0 if there is no holder to wait for. */
-        private long ask(int slot, Request request) {
+        private long ask(int slot, Request request) throws AccessDenied {
             ClusterView now = view.get();
             NodeView holder = now.migratingTo(slot);
             // a primary joins another shard only without keys
@@ -175,8 +223,7 @@ final class ReturningKeys implements AutoCloseable {
                     broken.close();
                 }
                 if (failure instanceof NodeConnection.Refusal refusal && refusal.kind().concernsLogin()) {
-                    log.warning("Not waiting for the keys of slot " + slot + " at " + holder.address() + ": " + refusal.text());
-                    return 0;
+                    throw new AccessDenied(holder, refusal);
                 }
                 return UNKNOWN;
             }

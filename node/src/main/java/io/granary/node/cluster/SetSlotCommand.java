@@ -127,7 +127,8 @@ final class SetSlotCommand implements AutoCloseable {
     }
 
     SlotSet interruptedSlots() {
-        return migrating().filter(slot -> services.view().isMine(slot) && condition.freezesKeys(slot) && keyspace.sizeOfSlot(slot) > 0);
+        return migrating().filter(slot -> services.view().isMine(slot) && condition.keyMoves().isInterrupted(slot)
+                && keyspace.sizeOfSlot(slot) > 0);
     }
 
     private SlotSet migrating() {
@@ -159,11 +160,12 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    /** Called before ADDSLOTS. Opens the slots that this node takes from a running owner, which may have their other keys. */
+    /** Called before ADDSLOTS. Opens the slots that this node takes from an owner that may have their other keys. */
     void adding(int[] slots) {
+        ClusterView view = services.view();
         for (int slot : slots) {
             NodeId holder = formerOwners.remove(slot);
-            if (holder != null && services.view().reaches(holder)) {
+            if (holder != null && mayReturnKeys(view, view.node(holder))) {
                 Wish wish = new Wish(slot, REOPEN, holder.hex(), UNTIMED);
                 if (rehearse(wish).error() == null) {
                     condition.keyMoves().interrupt(slot);
@@ -196,19 +198,28 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    /** Whether the request closes a slot of which a reachable target may have keys. Those of an unreachable one are given up. */
+    /** Whether the request closes a slot of which the target may have keys. */
     private boolean reverses(Wish wish) {
         ClusterView view = services.view();
-        NodeView target = view.migratingTo(wish.slot());
-        return wish.verb().equals("STABLE") && view.isMine(wish.slot()) && target != null && !target.isUnreachable();
+        return wish.verb().equals("STABLE") && view.isMine(wish.slot()) && mayReturnKeys(view, view.migratingTo(wish.slot()));
+    }
+
+    /** An operator who closes or takes a slot while the holder's whole shard is down gives up the keys there. */
+    private static boolean mayReturnKeys(ClusterView view, @Nullable NodeView holder) {
+        return holder != null && !view.hasLostShardOf(holder);
     }
 
     /** Closes a slot of this primary now, or else when its keys have returned. */
     private Output.Answer closeIfComplete(Wish wish) {
         ReturningKeys keys = Objects.requireNonNull(returning);
-        if (!keys.areAwaited(wish.slot())) {
-            return carryOut(wish);
+        try {
+            if (!keys.areAwaited(wish.slot())) {
+                return carryOut(wish);
+            }
+        } catch (ReturningKeys.AccessDenied denied) {
+            return new Output.Answer(0, null, "ERR " + denied.getMessage());
         }
+        condition.keyMoves().reverse(wish.slot());
         log.notice("Slot " + wish.slot() + " stays open until the target of its migration has returned its keys");
         keys.watch();
         return OK;
@@ -337,8 +348,8 @@ final class SetSlotCommand implements AutoCloseable {
     }
 
     private void reverse(SlotCall call, @Nullable NodeCall client, Wish wish) {
-        condition.keyMoves().reverse(wish.slot());
         if (client == null || client.inTransaction()) {
+            condition.keyMoves().reverse(wish.slot());
             awaitReturningKeys();
             call.reply().ok();
         } else {

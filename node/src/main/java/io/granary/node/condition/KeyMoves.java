@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Tells whether the move of a MIGRATING slot was interrupted, so that the target may have copies of keys that are still here. If a client
- * deleted such a key here, the next request would be redirected to the copy. So a primary with a write quorum does not change these keys.
- * It trusts only the moves that it has seen from their beginning.
+ * deleted such a key here, the next request would be redirected to the copy. So a primary does not change these keys. It trusts only the
+ * moves that it has seen from their beginning.
  *
  * <p>A source that has stalled may send old values long after it was replaced. It has connected before it checked its lease. So the target
  * takes no keys over connections from before that failover. From any thread.
@@ -61,7 +61,8 @@ public final class KeyMoves {
         reversed.clear();
     }
 
-    boolean isInterrupted(int slot) {
+    /** Whether the keys that are left of a MIGRATING slot must not change. */
+    public boolean isInterrupted(int slot) {
         return !intact.contains(slot);
     }
 }

@@ -49,11 +49,6 @@ public final class NodeCondition {
         return keyMoves;
     }
 
-    /** Whether the keys that are left of a MIGRATING slot must not change. See {@link KeyMoves}. */
-    public boolean freezesKeys(int migratingSlot) {
-        return writeQuorum && keyMoves.isInterrupted(migratingSlot);
-    }
-
     /** Stops all commands for good, because the data may be wrong. The caller may hold locks of slots. */
     public void halt() {
         restrictions.set(Restriction.HALTED, true);

@@ -477,7 +477,7 @@ final class Admission {
         Route route = reversed ? Router.routeReversed(view, slot, terms, restores, keys) : Router.route(view, slot, terms, keys);
         boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && !restores
                 && view.migratingTo(slot) != null;
-        return changesLeftKeys && condition.freezesKeys(slot) ? new Route.Interrupted() : route;
+        return changesLeftKeys && condition.keyMoves().isInterrupted(slot) ? new Route.Interrupted() : route;
     }
 
     /** Queues the command of a unit for EXEC. Returns false if the transaction would become too long. */

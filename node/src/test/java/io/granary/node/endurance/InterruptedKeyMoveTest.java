@@ -61,10 +61,20 @@ class InterruptedKeyMoveTest {
         finish();
     }
 
-    /** After a DEL at the source, clients would be redirected to the copy. */
     @Simulated
     void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMoved() throws IOException {
         start();
+        tryToDeleteAKeyThatIsOnBothSides();
+    }
+
+    @Simulated
+    void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMovedWithoutAWriteQuorum() throws IOException {
+        start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        tryToDeleteAKeyThatIsOnBothSides();
+    }
+
+    /** After a DEL at the source, clients would be redirected to the copy. */
+    private void tryToDeleteAKeyThatIsOnBothSides() throws IOException {
         assertThat(p1.accepts("SET", KEY, "first") && move.opens() && p1.accepts("SET", KEY, "value")).isTrue();
         p2.ask("CLIENT", "PAUSE", "500", "WRITE");
         assertThat(move.migrate(List.of(KEY))).startsWith("IOERR");

@@ -4,9 +4,11 @@ import static io.granary.node.endurance.DurableCluster.SLOT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.NodeView;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -119,6 +121,94 @@ class ReversedKeyMoveTest {
         assertThat(asking(p2, "INCR", MOVED)).startsWith("MOVED ");
     }
 
+    /** The client has got its redirect before the operator cancelled the migration. */
+    @Simulated
+    void aLateClientCreatesNoKeyAtTheTargetOfACancelledMigration() {
+        form("no");
+        assertThat(new KeyByKeyMove(cluster, p1, p2).opens()).isTrue();
+        assertThat(p1.ask("INCR", MOVED)).startsWith("ASK ");
+        assertThat(p1.accepts("CLUSTER", "SETSLOT", NUMBER, "STABLE")).isTrue();
+        assertThat(p1.ask("INCR", MOVED)).isEqualTo("1");
+        assertThat(asking(p2, "INCR", MOVED)).startsWith("MOVED ");
+    }
+
+    @Simulated
+    void aLateClientCreatesNoKeyAtATargetWhoseLastKeyWasDeleted() {
+        start("no");
+        tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
+        assertThat(asking(p2, "DEL", MOVED)).isEqualTo("1");
+        cluster.await("P1 closes the slot", () -> p1.view().settled());
+        assertThat(asking(p2, "INCR", LEFT)).startsWith("MOVED ");
+    }
+
+    @Simulated
+    void theSourceAwaitsTheKeysOfATargetThatOnlyItCannotReach() throws IOException {
+        start("no");
+        separatePrimaries();
+        assign(p1, p2, MOVED);
+        healPrimaries();
+        finish(p1, p2, MOVED);
+    }
+
+    @Simulated
+    void theTargetAwaitsTheKeysOfASourceThatOnlyItCannotReach() throws IOException {
+        start("no");
+        separatePrimaries();
+        assign(p2, p1, LEFT);
+        healPrimaries();
+        finish(p2, p1, LEFT);
+    }
+
+    @Simulated
+    void theSourceAwaitsTheKeysOfAFailedTargetThatHasAReplica() throws IOException {
+        start("no");
+        JvmNode r2 = cluster.replicaOf(p2);
+        assertThat(r2.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
+        p2.kill(false);
+        cluster.awaitAbsenceOf(List.of(p2));
+        tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
+        assertThat(r2.accepts("CLUSTER", "FAILOVER", "FORCE")).isTrue();
+        cluster.await("P1 serves", () -> p1.ask("GET", LEFT).equals("100"));
+        assertNotHidden(MOVED);
+    }
+
+    @Simulated
+    void aSourceThatCannotLogInAtTheTargetRefusesToCloseTheSlot() throws IOException {
+        form("no");
+        moveHalf();
+        setLogin(p1, "nobody", "wrong");
+        assertThat(p1.ask("CLUSTER", "SETSLOT", NUMBER, "STABLE")).startsWith("ERR ").contains("WRONGPASS", "masterauth");
+        assertThat(p1.ask("GET", MOVED)).startsWith("ASK ");
+        setLogin(p1, "", "");
+        fix(p1, p2, MOVED);
+    }
+
+    @Simulated
+    void aTargetThatCannotLogInAtTheSourceAwaitsItsKeys() throws IOException {
+        form("no");
+        moveHalf();
+        setLogin(p2, "nobody", "wrong");
+        assign(p2, p1, LEFT);
+        assertThat(Simulation.lines()).filteredOn(line -> line.text().contains("Slot " + SLOT + " stays open: "))
+                .singleElement().satisfies(line -> assertThat(line.text()).contains("WRONGPASS", "masterauth"));
+        setLogin(p2, "", "");
+        finish(p2, p1, LEFT);
+    }
+
+    private static void setLogin(JvmNode node, String user, String password) {
+        assertThat(node.accepts("CONFIG", "SET", "masteruser", user, "masterauth", password)).isTrue();
+    }
+
+    private void separatePrimaries() {
+        DurableCluster.reject(p1, List.of(p2));
+        cluster.await("both suspect each other", () -> !p1.view().reaches(p2.id()) && !p2.view().reaches(p1.id()));
+    }
+
+    private void healPrimaries() {
+        p1.host().bothWays(Host::healTowards, Stream.of(p2.host()));
+        cluster.await("both reach each other", () -> p1.view().reaches(p2.id()) && p2.view().reaches(p1.id()));
+    }
+
     @Simulated
     void theHolderAcceptsNewKeysAgainAfterARestartOfTheOwner() throws IOException {
         form("no");
@@ -215,14 +305,18 @@ class ReversedKeyMoveTest {
         fix(p2, p1, LEFT);
     }
 
-    /** STABLE takes effect at once while the target is unreachable. */
+    /** STABLE takes effect at once while the target's whole shard has failed. */
     private void closeAtSource() {
-        DurableCluster.reject(p1, List.of(p2));
-        cluster.await("P1 suspects the target", () -> !p1.view().reaches(p2.id()));
+        List<JvmNode> shard = cluster.nodes().stream().filter(node -> node.primaryId().equals(p2.id().hex())).toList();
+        List<JvmNode> others = cluster.nodes().stream().filter(node -> !shard.contains(node)).toList();
+        shard.forEach(node -> assertThat(node.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue());
+        shard.forEach(node -> DurableCluster.reject(node, others));
+        cluster.await("the shard has failed", () -> p1.view().hasLostShardOf(requireNonNull(p1.view().node(p2.id()))));
         assertThat(p1.accepts("CLUSTER", "SETSLOT", NUMBER, "STABLE")).isTrue();
         assertThat(p1.view().migrating()).isEmpty();
-        p1.host().bothWays(Host::healTowards, Stream.of(p2.host()));
-        cluster.await("both reach each other", () -> p1.view().reaches(p2.id()) && p2.view().reaches(p1.id()));
+        shard.forEach(node -> node.host().bothWays(Host::healTowards, others.stream().map(JvmNode::host)));
+        cluster.await("all reach each other", () -> cluster.nodes().stream()
+                .allMatch(node -> node.view().ok() && node.view().nodes().stream().noneMatch(NodeView::isUnreachable)));
         cluster.await("the target serves", () -> asking(p2, "GET", MOVED).equals("100"));
     }
 
