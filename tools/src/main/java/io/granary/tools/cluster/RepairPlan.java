@@ -73,6 +73,7 @@ public final class RepairPlan {
                     new VoterSwitch(survey, access).loss(voters.survivors())), SlotSet.ALL);
         }
         questioned.minus(inherited).minus(plan.handOvers(inherited, access)).forEach(plan::consider);
+        plan.lostPeers();
         return plan.steps();
     }
 
@@ -124,11 +125,28 @@ public final class RepairPlan {
             }
         }
         if (!undecided.isEmpty() && !lost.isEmpty()) {
-            // a replica that returns would introduce its primary again
-            grouped.put(new RepairStep.Forget(survey.down().stream()
-                    .filter(node -> lost.contains(node.id()) || node.hasEntry() && lost.contains(node.self().primaryId())).toList()), undecided);
+            forget(lost, undecided);
         }
         return undecided;
+    }
+
+    /** Gives up the lost ends of key-by-key migrations. Without a majority, the other ends would wait for their keys. */
+    private void lostPeers() {
+        for (NodeReport peer : survey.down().stream().filter(node -> survey.successor(node).isEmpty()).toList()) {
+            SlotSet halfMoved = peer.slots().minus(survey.covered())
+                    .filter(slot -> !holders(slot).isEmpty() || survey.primaries().stream().anyMatch(each -> open(each, slot) != null))
+                    .plus(migratingTo(peer, survey));
+            if (!halfMoved.isEmpty()) {
+                forget(List.of(peer.id()), halfMoved);
+            }
+        }
+    }
+
+    private void forget(List<String> primaries, SlotSet slots) {
+        // a replica that returns would introduce its primary again
+        List<NodeReport> shards = survey.down().stream()
+                .filter(node -> primaries.contains(node.id()) || (node.hasEntry() && primaries.contains(node.self().primaryId()))).toList();
+        grouped.merge(new RepairStep.Forget(shards), slots, SlotSet::plus);
     }
 
     private SlotSet inQuestion() {

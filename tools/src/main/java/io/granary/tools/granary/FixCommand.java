@@ -84,8 +84,8 @@ final class FixCommand implements Callable<Integer> {
         if (decided) {
             screen.say("nothing is wrong with the slots");
         }
-        SlotSet undecided = steps.stream().filter(step -> step.action() instanceof RepairStep.Forget).map(RepairStep::slots).findAny()
-                .orElse(SlotSet.EMPTY);
+        SlotSet undecided = steps.stream().filter(step -> step.action() instanceof RepairStep.Forget).map(RepairStep::slots)
+                .reduce(SlotSet.EMPTY, SlotSet::plus);
         for (NodeReport lost : survey.lostOwners()) {
             SlotSet slots = lost.slots().minus(survey.covered()).minus(undecided);
             if (!slots.isEmpty()) {

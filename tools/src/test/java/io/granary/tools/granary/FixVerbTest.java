@@ -69,6 +69,28 @@ class FixVerbTest extends EmbeddedStories {
         Run.expecting(0, "check", any);
     }
 
+    /** Without a majority, the source is never marked as failed. */
+    @Simulated
+    void theTargetKeepsItsKeysIfTheSourceIsLostWithTheMajority() throws IOException {
+        giveUpAllBut(1);
+        assertThat(tell(1, "GET", key(0))).isEqualTo("value");
+    }
+
+    @Simulated
+    void theSourceKeepsItsKeysIfTheTargetIsLostWithTheMajority() throws IOException {
+        giveUpAllBut(0);
+        assertThat(tell(0, "GET", key(3))).isEqualTo("value");
+    }
+
+    private void giveUpAllBut(int survivor) throws IOException {
+        IntStream.range(0, 3).filter(node -> node != survivor).forEach(node -> cluster.node(node).stop());
+        await().until(() -> !cluster.node(survivor).view().ok());
+        Run fix = Run.of("fix", cluster.node(survivor).address(), "--fix-with-unreachable-primaries", "--yes");
+        assertThat(cluster.node(survivor).view().settled()).as("%s%s", fix.out(), fix.err()).isTrue();
+        await().until(() -> cluster.node(survivor).view().ok());
+        assertThat(tell(survivor, "INCR", "{06S}new")).isEqualTo("1");
+    }
+
     @Simulated
     void aMoveThatWasCancelledOnBothSidesIsCompleted() throws IOException {
         tell(0, "CLUSTER", "SETSLOT", 0, "STABLE");
