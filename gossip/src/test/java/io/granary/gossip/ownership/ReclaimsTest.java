@@ -189,6 +189,36 @@ final class ReclaimsTest {
         assertFalse(source.view.isMine(SLOT));
     }
 
+    /** The source cannot tell this from a target that has never received SETSLOT NODE. */
+    @Test
+    void aSlotIsReopenedWithItsKeysIfTheTargetDeletesItBeforeTheSourceHasSeenItsClaim() {
+        open(source, target);
+        hood.separate(source, target);
+        close(source, target);
+        assertEquals("OK", target.ask(new OperatorRequest.DelSlots(new int[] {SLOT})));
+        hood.heal();
+        assertReopenedWithoutLoss(source, target);
+    }
+
+    /** As in Redis, DELSLOTS is not replicated. */
+    @Test
+    void theSuccessorOfASourceReopensASlotThatOnlyItsPredecessorHasDeleted() {
+        Machine successor = hood.replicaOf(source);
+        yieldInAMinority(source, successor, target);
+        assertEquals("OK", source.ask(new OperatorRequest.DelSlots(new int[] {SLOT})));
+        source.stop();
+        hood.heal();
+        elect(successor);
+        assertReopenedWithoutLoss(successor, heir);
+    }
+
+    private void assertReopenedWithoutLoss(Machine owner, Machine holder) {
+        settle();
+        assertTrue(owner.view.isMine(SLOT));
+        assertEquals(holder.id(), requireNonNull(owner.view.migratingTo(SLOT)).id());
+        assertEquals(List.of(), holder.dropped);
+    }
+
     /** The successor of the target does not claim the slot, for a good reason. The new owner would delete its keys. */
     @Test
     void aSourceThatHasMissedTheNextMigrationReclaimsNothing() {
