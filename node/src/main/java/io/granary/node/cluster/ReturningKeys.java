@@ -231,7 +231,7 @@ final class ReturningKeys implements AutoCloseable {
 
         private NodeConnection connectionTo(NodeView holder) throws IOException {
             if (!connections.containsKey(holder.id())) {
-                connections.put(holder.id(), connector.open(holder));
+                connections.put(holder.id(), connector.openWithAnyPassword(holder));
             }
             return Objects.requireNonNull(connections.get(holder.id()));
         }

@@ -174,6 +174,14 @@ public final class NodeConnector {
         return login == null ? open(node) : begin(node, login, 1).connected(openMs(node));
     }
 
+    /**
+     * As {@link #open(NodeView)}, but with {@code requirepass} if there is no {@code masterauth}. For the two nodes of a key-by-key
+     * migration, between which the operator's MIGRATE carries that password anyway.
+     */
+    public NodeConnection openWithAnyPassword(NodeView node) throws IOException {
+        return openAs(node, Login.of(configuration).isEmpty() ? new Login("", configuration.text("requirepass").raw()) : null);
+    }
+
     /** As {@link #open(NodeView)}. So many requests may be sent before the reply to the first one is taken. */
     public NodeConnection open(NodeView node, int atOnce) throws IOException {
         return begin(node, Login.of(configuration), atOnce).connected(openMs(node));
