@@ -78,7 +78,8 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
 
     /** Runs tasks in their order, on one thread that stays. */
     public ExecutorService serial(String name) {
-        return Executors.newSingleThreadExecutor(factory(name));
+        // newSingleThreadExecutor registers a cleaner, through which an unused executor would keep its stopped node on the heap
+        return Executors.newFixedThreadPool(1, factory(name));
     }
 
     /** Runs tasks on threads that end when they have been idle for some seconds. */
