@@ -346,8 +346,15 @@ public final class Node implements Server {
         condition.restrictions().set(Restriction.LOADING, files.delayClients() || peers.agreement().isCatchingUp());
         base.tls().start();
         followAsConfigured();
+        if (base.clustered()) {
+            cluster.lock();
+            // the first heartbeat reports the offset of the files
+            files.choose();
+        }
         cluster.start(clusterReplication);
         listener.start();
+        // a server that was started twice reports its port, as Redis does
+        files.choose();
         metricsPort.start();
         housekeeping.start();
         tasks.startLoading();

@@ -14,7 +14,7 @@ import io.granary.slots.keyspace.Compression;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The files in which a node finds its data when it starts: the append-only file, or else the RDB. */
+/** The files in which a node finds its data when it starts: the append-only file or the RDB file, whichever is newer. */
 final class NodeFiles {
 
     private final Parts node;
@@ -23,6 +23,7 @@ final class NodeFiles {
     private final Dispatchers dispatchers;
     private final EventLoops loops;
     private final ReplacedFiles replaced;
+    private boolean chosen;
 
     NodeFiles(Parts node, Dispatchers dispatchers, EventLoops loops) {
         this.node = node;
@@ -37,17 +38,37 @@ final class NodeFiles {
         return replaced;
     }
 
+    /** Locks the files against other servers, and decides which of them {@link #load} reads. Further calls have no effect. */
+    void choose() throws StartFailure {
+        if (!chosen) {
+            node.copies().persistence().saves().lockFile();
+            appendOnlyFile.choose(replaced);
+            chosen = true;
+        }
+    }
+
     /** Whether clients have to wait until {@link #load} has read the files, or has written the first base of the append-only file. */
     boolean delayClients() {
-        return appendOnlyFile.enabled() || rdb.hasFile();
+        return appendOnlyFile.enabled() || appendOnlyFile.isStored() || rdb.hasFile();
     }
 
     /** Loads the data from the files and continues the replication history to which the files belong. */
     void load(boolean ofReplica) throws StartFailure {
         rdb.removeLeftovers();
-        rdb.checkOrigin(file -> replaced.keep(file, !appendOnlyFile.hasFiles()));
-        if (appendOnlyFile.hasFiles()) {
-            appendOnlyFile.checkOrigin(folder -> replaced.keep(folder, true));
+        boolean clustered = node.base().clustered();
+        if (clustered && rdb.isReplaced()) {
+            replaced.keep(rdb.file(), !appendOnlyFile.isChosen());
+        }
+        // a server without files leaves none
+        if (clustered || appendOnlyFile.enabled() || rdb.hasFile()) {
+            rdb.markAsOwn();
+        }
+        if (appendOnlyFile.isChosen()) {
+            appendOnlyFile.checkOrigin(folder -> {
+                if (clustered) {
+                    replaced.keep(folder, true);
+                }
+            });
             appendOnlyFile.load(follower -> client(follower, this::catchUp), ofReplica, node.base().shutdown()::isRequested);
             return;
         }

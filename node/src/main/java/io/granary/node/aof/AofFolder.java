@@ -1,21 +1,24 @@
 package io.granary.node.aof;
 
+import io.granary.node.aof.OrderMark.Superseded;
 import io.granary.node.snapshot.FileMark;
-import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.OwnMark;
+import io.granary.node.snapshot.RdbHeader;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementTail;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbDialect;
 import java.io.IOException;
-import java.nio.channels.ReadableByteChannel;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,15 +30,31 @@ final class AofFolder implements ObsoleteFiles.Files {
     private final Disk disk;
     private final Path path;
     private final String fileName;
+    private final Path stem;
     private final OwnMark own;
+    private final OrderMark order;
     private AofManifest manifest = AofManifest.EMPTY;
 
-    /** @param fileName the first part of all file names */
-    AofFolder(Disk disk, Path path, String fileName, boolean clustered) {
+    /**
+     * @param fileName the first part of all file names
+     * @param stem see {@link AofSettings#stem}
+     * @param rdbName the name of the RDB file beside the folder
+     */
+    AofFolder(Disk disk, Path path, String fileName, Path stem, Supplier<String> rdbName) {
         this.disk = disk;
         this.path = path;
         this.fileName = fileName;
-        own = new OwnMark(disk, () -> path, clustered);
+        this.stem = stem;
+        own = new OwnMark(disk, () -> stem);
+        order = new OrderMark(disk, stem.resolveSibling(stem.getFileName() + ".order"), () -> path.resolveSibling(rdbName.get()));
+    }
+
+    Path stem() {
+        return stem;
+    }
+
+    OrderMark order() {
+        return order;
     }
 
     /** Whether this is the folder with this path, and its files have names that begin with {@code ofFiles}. */
@@ -57,6 +76,70 @@ final class AofFolder implements ObsoleteFiles.Files {
         return disk.exists(manifestFile());
     }
 
+    /** Whether there is a manifest, or the single file of Redis before version 7. */
+    boolean isStored() {
+        return exists() || disk.exists(singleFile());
+    }
+
+    /** Where Redis before version 7 has its single file. */
+    Path singleFile() {
+        return path.resolveSibling(fileName);
+    }
+
+    /** Reads the manifest, and returns the files that a start would load, in their order. */
+    synchronized List<Path> storedParts() throws IOException {
+        read();
+        return parts();
+    }
+
+    private List<Path> parts() {
+        return hasSingleFile() ? List.of(singleFile()) : manifest.loaded().stream().map(this::file).toList();
+    }
+
+    // ---- the order of these files and the RDB file
+
+    /** The present state of the files, and each shorter one that a power failure can leave. */
+    synchronized Superseded stored() throws IOException {
+        if (disk.exists(path)) {
+            // a killed process may have replaced the manifest, and the previous one must not come back
+            disk.syncDirectory(path);
+        }
+        return parts().isEmpty() ? Superseded.NOTHING : new Superseded(baseIdentity(), presentBytes(), Superseded.ANY);
+    }
+
+    /** Whether the present state of the files is one of these. */
+    synchronized boolean isAmong(Superseded states) throws IOException {
+        return states.base().equals(baseIdentity()) && presentBytes() <= states.bytesMax()
+                && (states.offset() == Superseded.ANY || offset() < states.offset());
+    }
+
+    private String baseIdentity() throws IOException {
+        Path first = parts().getFirst();
+        return URLEncoder.encode(Objects.toString(first.getFileName()), StandardCharsets.UTF_8) + ":" + OwnMark.fingerprint(disk, first);
+    }
+
+    private long presentBytes() throws IOException {
+        long bytes = 0;
+        for (Path part : parts()) {
+            bytes += disk.exists(part) ? disk.size(part) : 0;
+        }
+        return bytes;
+    }
+
+    /** The files lack data of the node, and a base file begins. The RDB file stays newer than these files, and will be older than it. */
+    synchronized void beforeFirstBase() throws IOException {
+        Superseded known = order.ofPresentRdb();
+        order.set(known == null ? stored() : known);
+    }
+
+    /** Replaces the manifest by one with a new base file. */
+    synchronized void rebase(AofManifest next) throws IOException {
+        replace(next);
+        order.renewed(baseIdentity());
+    }
+
+    // ---- the manifest and its files
+
     /** Reads the manifest; it is empty if there is none. */
     synchronized void read() throws IOException {
         manifest = disk.exists(manifestFile()) ? AofManifest.read(disk.read(manifestFile())) : AofManifest.EMPTY;
@@ -77,6 +160,7 @@ final class AofFolder implements ObsoleteFiles.Files {
         boolean rewritten = !Objects.equals(base, manifest.base());
         if (rewritten) {
             own.remove();
+            removeMarkOfFolder();
         }
         disk.move(temporary, manifestFile());
         // even if the sync fails, the files of this manifest must stay
@@ -84,6 +168,15 @@ final class AofFolder implements ObsoleteFiles.Files {
         disk.syncDirectory(path);
         if (rewritten && base != null && disk.exists(file(base))) {
             own.set(file(base), 0);
+        }
+    }
+
+    /** Release 0.7.0 names its mark after the folder alone. After a downgrade, it would take a new base file for an operator's. */
+    private void removeMarkOfFolder() throws IOException {
+        OwnMark ofFolder = new OwnMark(disk, () -> path);
+        AofManifest.Part base = manifest.base();
+        if (base != null && !ofFolder.contradicts(file(base), Long.MAX_VALUE)) {
+            ofFolder.remove();
         }
     }
 
@@ -95,10 +188,15 @@ final class AofFolder implements ObsoleteFiles.Files {
         }
     }
 
-    /** Hands the folder to a keeper if it does not have the files that this node has left. */
-    synchronized void checkOrigin(Consumer<Path> keeper) throws IOException {
+    /** Whether the folder does not have the files that this node has left. */
+    synchronized boolean isReplaced() throws IOException {
         AofManifest.Part base = manifest.base();
-        if (base != null && own.contradicts(file(base), size() - size(base))) {
+        return base != null && own.contradicts(file(base), size() - size(base));
+    }
+
+    /** Hands the folder to a keeper if it {@link #isReplaced}. */
+    synchronized void checkOrigin(Consumer<Path> keeper) throws IOException {
+        if (isReplaced()) {
             keeper.accept(path);
             own.remove();
         }
@@ -121,16 +219,17 @@ final class AofFolder implements ObsoleteFiles.Files {
      * Moves the single file of Redis before version 7 into the folder. The manifest is written first. If the node crashes in
      * between, it finds the file in its old place and repeats this.
      */
-    synchronized void takeOver(Path single) throws IOException {
+    synchronized void takeOver() throws IOException {
         replace(AofManifest.ofSingleFile(fileName));
-        disk.move(single, path.resolve(fileName));
+        disk.move(singleFile(), path.resolve(fileName));
         disk.syncDirectory(path);
     }
 
-    /** Whether the manifest names only that single file, and the file is still in its old place. */
-    synchronized boolean awaitsSingleFile() {
-        return manifest.increments().isEmpty() && manifest.base() != null && manifest.base().name().equals(fileName)
-                && !disk.exists(file(manifest.base()));
+    /** Whether that single file is still in its old place, and the manifest names no other. */
+    synchronized boolean hasSingleFile() {
+        AofManifest.Part base = manifest.base();
+        boolean awaited = manifest.increments().isEmpty() && (base == null || (base.name().equals(fileName) && !disk.exists(file(base))));
+        return awaited && disk.exists(singleFile());
     }
 
     /** Creates the folder if there is none. */
@@ -212,14 +311,16 @@ final class AofFolder implements ObsoleteFiles.Files {
     }
 
     private @Nullable ReplicationPoint pointOfSnapshot(AofManifest.Part part) throws IOException {
-        try (ReadableByteChannel source = disk.open(file(part))) {
-            return LoadedRdb.point(source, size(part));
-        }
+        return RdbHeader.read(disk, file(part)).point();
     }
 
     /** Whether a file begins with an RDB. */
     boolean beginsWithSnapshot(AofManifest.Part part) throws IOException {
-        byte[] first = Arrays.copyOf(disk.read(file(part), 0, RdbDialect.HEADER_BYTES), RdbDialect.HEADER_BYTES);
+        return beginsWithSnapshot(disk, file(part));
+    }
+
+    static boolean beginsWithSnapshot(Disk disk, Path file) throws IOException {
+        byte[] first = Arrays.copyOf(disk.read(file, 0, RdbDialect.HEADER_BYTES), RdbDialect.HEADER_BYTES);
         return RdbDialect.isHeader(new String(first, StandardCharsets.ISO_8859_1));
     }
 

@@ -71,11 +71,14 @@ final class AofRewrite implements BaseFile.Outcome {
         progress.begun();
         AofFolder folder = aof.folder();
         folder.create();
+        boolean continues = state.complete();
+        if (!continues) {
+            folder.beforeFirstBase();
+        }
         AofManifest longer = folder.manifest().withIncrement(folder.fileName());
         Part part = longer.increments().getLast();
         Plan made = new Plan(
-                part, IncrementFile.create(disk, folder.file(part)), longer.rewritten(folder.fileName(), baseSuffix, 1),
-                state.complete());
+                part, IncrementFile.create(disk, folder.file(part)), longer.rewritten(folder.fileName(), baseSuffix, 1), continues);
         plan = made;
         if (made.continues()) {
             folder.replace(longer);
@@ -104,7 +107,7 @@ final class AofRewrite implements BaseFile.Outcome {
             throw new IOException("the data were replaced meanwhile, or the new incremental file is broken");
         }
         Plan made = Objects.requireNonNull(plan);
-        aof.folder().replace(made.manifest());
+        aof.folder().rebase(made.manifest());
         if (aof.completed(begun, bytes)) {
             progress.succeeded(bytes + made.file().bytes());
             log.notice("Background AOF rewrite finished successfully");

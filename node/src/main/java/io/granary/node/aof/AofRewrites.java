@@ -26,6 +26,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     private final DiskBudget budget;
     private final AofFolders folders;
     private final Snapshots snapshots;
+    private final Supplier<ReplicationPoint> position;
     private final AofState state;
     private final AofSettings settings;
     private final RewriteSchedule schedule;
@@ -41,14 +42,18 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     private volatile long retryNanos;
     private volatile boolean closed;
 
-    /** @param files runs tasks soon that may wait for the disk */
+    /**
+     * @param position the replication ID and offset of a snapshot; null if there is no replication log
+     * @param files runs tasks soon that may wait for the disk
+     */
     AofRewrites(
-            Disk disk, DiskBudget budget, AofFolders folders, Snapshots snapshots, AofState state, AofSettings settings,
-            RewriteSchedule schedule, Executor files, Clock clock, NodeLog log) {
+            Disk disk, DiskBudget budget, AofFolders folders, Snapshots snapshots, Supplier<ReplicationPoint> position, AofState state,
+            AofSettings settings, RewriteSchedule schedule, Executor files, Clock clock, NodeLog log) {
         this.disk = disk;
         this.budget = budget;
         this.folders = folders;
         this.snapshots = snapshots;
+        this.position = position;
         this.state = state;
         this.settings = settings;
         this.schedule = schedule;
@@ -97,7 +102,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         }
         String suffix = settings.baseSuffix();
         if (aof == null) {
-            begin(suffix, () -> null, new LoneBase(folders.current(), suffix, this));
+            begin(suffix, position, new LoneBase(folders, suffix, this));
         } else {
             if (state.phase() == AofState.Phase.ON) {
                 schedule.announce(aof.bytes());

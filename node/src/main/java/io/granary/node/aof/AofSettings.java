@@ -74,14 +74,29 @@ final class AofSettings {
         return enabled.value();
     }
 
+    /** Whether the operator has set {@code appendonly}. */
+    boolean isEnabledChosen() {
+        return enabled.isChosen();
+    }
+
+    String rdbName() {
+        return configuration.text("dbfilename").value();
+    }
+
+    /** Whether the operator has turned off both the append-only file and the save points. */
+    boolean keepsNoFiles() {
+        return !enabled() && configuration.text("save").isEmpty();
+    }
+
+    /** The path to which the lock and the marks of the append-only file add their endings. Several servers may share one folder. */
+    Path stem() {
+        boolean defaultName = fileName.value().equals(fileName.directive().initial());
+        return defaultName ? folder() : folder().resolveSibling(folder.value() + "." + fileName.value());
+    }
+
     /** The folder according to the current directives: {@code dir} may change. */
     Path folder() {
         return configuration.directory().toAbsolutePath().resolve(folder.value());
-    }
-
-    /** The path of the single file of Redis before version 7. */
-    Path singleFile() {
-        return configuration.directory().toAbsolutePath().resolve(fileName.value());
     }
 
     /** The first part of all file names. */

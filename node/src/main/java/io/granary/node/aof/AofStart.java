@@ -5,9 +5,11 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
 import io.granary.node.replication.Replication;
+import io.granary.node.snapshot.DataLock;
 import io.granary.node.snapshot.FileMark;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.Persistence;
+import io.granary.node.snapshot.ReplacedFiles;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofManifest;
@@ -23,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the append-only file when the node starts. The node then continues to write after the files of the earlier process. */
+/** Loads the append-only file when the node starts. If it is enabled, the node then continues the files of the earlier process. */
 final class AofStart {
 
     private final Disk disk;
@@ -36,6 +38,7 @@ final class AofStart {
     private final Clock clock;
     private final NodeLog log;
     private final Function<AofFolder, ActiveAof> turnOn;
+    private volatile boolean chosen;
 
     /** @param turnOn enables the append-only file in a folder */
     AofStart(
@@ -53,21 +56,47 @@ final class AofStart {
         this.turnOn = turnOn;
     }
 
-    /** Whether there are files that have to be loaded instead of the RDB file. */
-    boolean hasFiles() {
-        return settings.enabled() && (folders.current().exists() || disk.exists(settings.singleFile()));
+    /** Decides which files the node loads: see {@link FileChoice}. */
+    void choose(ReplacedFiles copies) throws StartFailure {
+        chosen = new FileChoice(disk, folders, persistence.loading(), settings, copies, log).choosesAof();
+        if (settings.keepsNoFiles()) {
+            removeMark();
+            // such a node shares its directory with any other server
+            folders.close();
+        }
     }
 
-    /** Reads the folder as it is on disk now. */
+    /** Whether the node starts from these files, and not from the RDB file. */
+    boolean isChosen() {
+        return chosen;
+    }
+
+    /** Removes the mark of an orderly shutdown from files that the node does not continue, because its data will be newer. */
+    void removeMark() throws StartFailure {
+        AofFolder folder = folders.locked();
+        Part last = folder == null ? null : folder.manifest().current();
+        try {
+            if (folder != null && last != null) {
+                complete(folder, last).remove();
+            }
+        } catch (IOException reason) {
+            throw new StartFailure("Can't remove the mark beside the append-only file: " + DiskReason.of(reason));
+        }
+    }
+
+    /** Locks the folder, and reads it as it is on disk now. */
     AofFolder folder() throws StartFailure {
         AofFolder folder = folders.current();
         try {
+            folders.lock(folder);
             folder.read();
-            if ((folder.manifest().isEmpty() || folder.awaitsSingleFile()) && disk.exists(settings.singleFile())) {
-                folder.takeOver(settings.singleFile());
+            if (folder.hasSingleFile()) {
+                folder.takeOver();
                 log.notice("Successfully migrated an old-style AOF file (" + settings.fileName() + ") into the AOF directory.");
             }
             return folder;
+        } catch (DataLock.InUseException refusal) {
+            throw new StartFailure(DiskReason.of(refusal));
         } catch (ManifestException refusal) {
             throw new StartFailure("*** FATAL AOF MANIFEST FILE ERROR ***",
                     "Reading the manifest file, at line " + refusal.lineNumber(), ">>> '" + refusal.line() + "'",
@@ -80,12 +109,13 @@ final class AofStart {
     /** Checks the files before they are loaded, or the RDB file if there are none. */
     Loading.FileFacts inspect() {
         try {
-            if (!hasFiles()) {
+            if (!chosen) {
                 return persistence.loading().inspect();
             }
             AofFolder folder = folder();
             Part last = folder.manifest().current();
-            boolean whole = last != null && complete(folder, last).isSet(folder.size(last), null);
+            // an earlier release leaves the mark in place while it runs with the files off
+            boolean whole = settings.enabled() && last != null && complete(folder, last).isSet(folder.size(last), null);
             return Loading.FileFacts.of(whole, folder.isObsolete(), folder.offset(), folder.historyId());
         } catch (StartFailure | IOException _) {
             // the attempt to load them will show the reason
@@ -126,7 +156,9 @@ final class AofStart {
             damage.lines().forEach(log::warning);
             log.warning("This replica starts without data, and needs a full sync. The files stay as they are until then.");
             replication.discardOwnData();
-            var _ = turnOn.apply(folders.current());
+            if (settings.enabled()) {
+                var _ = turnOn.apply(folders.current());
+            }
         }
     }
 
@@ -135,6 +167,10 @@ final class AofStart {
         AofLoader loader = new AofLoader(disk, folder, persistence.loading(), replication, settings, clock, log, stop, client);
         ReplicationPoint point = loader.load();
         replication.restore(point);
+        if (!settings.enabled()) {
+            removeMark();
+            return;
+        }
         try {
             goOn(folder, loader.resumable() && point != null ? point.id() : null);
         } catch (IOException reason) {

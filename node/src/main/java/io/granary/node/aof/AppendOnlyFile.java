@@ -17,6 +17,7 @@ import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.ReceivedFile;
+import io.granary.node.snapshot.ReplacedFiles;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
 import io.granary.persistence.aof.AofManifest.Part;
@@ -58,14 +59,16 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private final NodeLog log;
     private final AofSettings settings;
     private final RewriteSchedule schedule;
+    private final AofFolders folders;
     private final AofStart start;
     private final AofRewrites rewrites;
+    private final SaveOrder order;
     private final NodeThreads threads;
     private final ExecutorService files;
 
     /** The open files; null if there are none. Changed by one thread at a time, which follows the state. */
     private volatile @Nullable ActiveAof active;
-    /** Whether this process has opened the files. If they were turned off since, the configuration file may still enable them. */
+    /** Whether this process has loaded or written the files. The next start may load them even if they are off. */
     private volatile boolean opened;
     /** When the next attempt to open the files may begin. */
     private volatile long openNanos;
@@ -93,14 +96,17 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         schedule = new RewriteSchedule(settings, snapshots::slotsArrive, budget::latest, clock, log);
         history = replication.history();
         state = new AofState(history, settings, condition, gate);
-        AofFolders folders = new AofFolders(disk, settings);
-        rewrites = new AofRewrites(disk, budget, folders, snapshots, state, settings, schedule, this::soon, clock, log);
+        folders = new AofFolders(disk, settings, log);
+        rewrites = new AofRewrites(
+                disk, budget, folders, snapshots, persistence.saves()::position, state, settings, schedule, this::soon, clock, log);
         start = new AofStart(disk, folders, persistence, replication, keyspace, settings, schedule, clock, log, this::open);
         openNanos = clock.nanos();
         history.onDropped(this::dataReplaced);
         history.onMore(this::streamed);
         history.forFiles().onAdvance(this::holdEnded);
         snapshots.onEnd(this::wake);
+        order = new SaveOrder(folders, state, history, clock, this::hasNothingOlder);
+        persistence.saves().orderBy(order);
         settings.onEnabled(this::enabledChanged);
         settings.onSync(state::progressed);
     }
@@ -148,9 +154,20 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     // ---- the start ----
 
-    /** Whether there are files that have to be loaded instead of the RDB file. */
-    public boolean hasFiles() {
-        return start.hasFiles();
+    /** Whether the directory has an append-only file. */
+    public boolean isStored() {
+        return folders.current().isStored();
+    }
+
+    /** Locks the files, and decides whether the node loads them or the RDB file. Call this before the other methods for the start. */
+    public void choose(ReplacedFiles copies) throws StartFailure {
+        start.choose(copies);
+        opened = start.isChosen();
+    }
+
+    /** Whether the node starts from these files, and not from the RDB file. */
+    public boolean isChosen() {
+        return start.isChosen();
     }
 
     /** Checks the files before they are loaded, or the RDB file if there are none. */
@@ -191,19 +208,26 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     @Override
     public boolean isObsolete() {
-        ActiveAof now = active;
-        return now != null && now.folder().isObsolete();
+        AofFolder folder = ownFolder();
+        return folder != null && folder.isObsolete();
     }
 
     @Override
     public void mark(boolean obsolete) throws IOException {
-        ActiveAof now = active;
-        if (now != null) {
-            now.folder().mark(obsolete);
+        AofFolder folder = ownFolder();
+        if (folder != null) {
+            folder.mark(obsolete);
         }
     }
 
+    /** The files that the next start may load, even if they are off; null if there are none. */
+    private @Nullable AofFolder ownFolder() {
+        ActiveAof now = active;
+        return now != null ? now.folder() : folders.locked();
+    }
+
     private ActiveAof open(AofFolder folder) {
+        order.writerRuns(true);
         ActiveAof aof = new ActiveAof(
                 folder, state, history, settings, condition, gate.get(), ids, clock, log, () -> onSynced.run(), () -> soon(this::look),
                 threads);
@@ -220,6 +244,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
      * @param stop called now and then; returns whether the node has to shut down
      */
     public void start(BooleanSupplier stop) throws StartFailure {
+        start.removeMark();
         if (!state.enabled() || active != null) {
             return;
         }
@@ -323,6 +348,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
             if (aof != null) {
                 aof.close();
             }
+            order.writerRuns(false);
             schedule.cancel();
             onDisabled.run();
         }
@@ -363,6 +389,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     /** Requests a rewrite. Returns whether it can begin at once. */
     public boolean requestRewrite() {
+        opened = true;
         schedule.request();
         boolean atOnce = !snapshots.running();
         beginSoon(this::look);
@@ -490,5 +517,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         if (last != null) {
             last.close();
         }
+        folders.close();
     }
 }

@@ -9,14 +9,16 @@ import org.jspecify.annotations.Nullable;
 /** A base file without incremental files. BGREWRITEAOF writes it while the append-only file is disabled. */
 final class LoneBase implements BaseFile.Outcome {
 
+    private final AofFolders folders;
     private final AofFolder folder;
     private final String baseSuffix;
     private final AofRewrite.Progress progress;
     private @Nullable AofManifest manifest;
 
     /** @param baseSuffix the ending of the base file's name */
-    LoneBase(AofFolder folder, String baseSuffix, AofRewrite.Progress progress) {
-        this.folder = folder;
+    LoneBase(AofFolders folders, String baseSuffix, AofRewrite.Progress progress) {
+        this.folders = folders;
+        folder = folders.current();
         this.baseSuffix = baseSuffix;
         this.progress = progress;
     }
@@ -24,8 +26,10 @@ final class LoneBase implements BaseFile.Outcome {
     @Override
     public Path begin() throws IOException {
         progress.begun();
+        folders.lock(folder);
         folder.read();
         folder.create();
+        folder.beforeFirstBase();
         AofManifest next = folder.manifest().rewritten(folder.fileName(), baseSuffix, 0);
         manifest = next;
         return folder.file(next.newBase());
@@ -33,7 +37,7 @@ final class LoneBase implements BaseFile.Outcome {
 
     @Override
     public void written(long bytes) throws IOException {
-        folder.replace(Objects.requireNonNull(manifest));
+        folder.rebase(Objects.requireNonNull(manifest));
         progress.succeeded(bytes);
     }
 

@@ -265,6 +265,17 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         driver.sendLimit(sendLimit.value());
     }
 
+    /** Locks the nodes file against other nodes. Call this before {@link #start}. */
+    public void lock() throws StartFailure {
+        try {
+            if (driver != null) {
+                driver.lock();
+            }
+        } catch (IOException e) {
+            throw new StartFailure(e.getMessage());
+        }
+    }
+
     /**
      * Assigns the slots of the loaded keys to this node if they have no other owner, and deletes the keys of slots that it has given away.
      *

@@ -146,6 +146,11 @@ public final class GossipDriver {
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));
     }
 
+    /** Locks the nodes file against other nodes. Call this before {@link #start}. */
+    void lock() throws IOException {
+        store.lock();
+    }
+
     /**
      * Loads the nodes file, listens on the bus port and starts the gossip machine.
      *
@@ -158,7 +163,6 @@ public final class GossipDriver {
         replication.onLeaseNeeded(() -> tell(() -> leaseUsed(true)));
         boolean started = false;
         try {
-            store.lock();
             machine = store.load(initialSettings, random);
             bus.bind(addresses, busPort, mark);
             run(() -> {

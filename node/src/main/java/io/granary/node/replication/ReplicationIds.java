@@ -45,7 +45,7 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
     }
 
     /** The same history, whose data come from a snapshot that names these {@link #ancestors}. */
-    ReplicationIds inheriting(String ancestors) {
+    public ReplicationIds inheriting(String ancestors) {
         return new ReplicationIds(id, former, ancestors);
     }
 

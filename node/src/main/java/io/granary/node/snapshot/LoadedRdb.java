@@ -2,9 +2,6 @@ package io.granary.node.snapshot;
 
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.codec.Codec;
-import io.granary.persistence.rdb.RdbReader;
-import java.io.IOException;
-import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +17,4 @@ import org.jspecify.annotations.Nullable;
  */
 public record LoadedRdb(
         long keys, long expired, RdbOrigin.@Nullable ReplicationPoint replication, String producer, long bytes,
-        @Nullable Codec codec, byte[] unread) {
-
-    /** Reads only the replication ID and offset of an RDB; null if it does not contain them. */
-    public static RdbOrigin.@Nullable ReplicationPoint point(ReadableByteChannel source, long bytes) throws IOException {
-        RdbFacts facts = new RdbFacts();
-        try (RdbReader reader = new RdbReader(source, bytes, false, 1)) {
-            reader.readFacts(facts::add);
-        }
-        return facts.replication();
-    }
-}
+        @Nullable Codec codec, byte[] unread) {}

@@ -19,7 +19,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Loads the data of a node: its file at the start, and the snapshots of its primary. */
@@ -85,7 +84,7 @@ public final class Loading implements ObsoleteFiles.Files {
         long bytes = 0;
         try {
             bytes = disk.size(file());
-            point = point(bytes);
+            point = point();
         } catch (IOException _) {
             // the attempt to load the file will show the reason
         }
@@ -93,14 +92,34 @@ public final class Loading implements ObsoleteFiles.Files {
                 point == null ? null : point.id());
     }
 
-    /** Hands the file to a keeper if it is not the one that this node has left. From then on it counts as the node's own. */
-    public void checkOrigin(Consumer<Path> keeper) {
+    /** Whether there is a file that is not the one that this node has left. */
+    public boolean isReplaced() {
+        // earlier releases renew only the mark of a complete file
+        return hasFile() && own.contradicts(file(), 0) && !inspect().whole();
+    }
+
+    /** Whether this node has left a file that is gone. */
+    public boolean isDeleted() {
+        return !hasFile() && own.contradicts(file(), 0);
+    }
+
+    /** Whether {@link #isReplaced} can tell an operator's file from the node's own. */
+    public boolean hasOwnMark() {
+        return own.exists();
+    }
+
+    /** From now on the file counts as the node's own. */
+    public void markAsOwn() {
         if (hasFile()) {
             noteCodec();
         }
-        // earlier releases renew only the mark of a complete file
-        if (hasFile() && own.contradicts(file(), 0) && !inspect().whole()) {
-            keeper.accept(file());
+        try {
+            if (own.contradicts(file(), 0)) {
+                // the new mark is not synced, and a power failure must not bring back the old one
+                own.remove();
+            }
+        } catch (IOException failure) {
+            log.warning("Can't remove the mark beside the RDB file " + file() + ": " + DiskReason.of(failure));
         }
         own.set(file(), 0);
     }
@@ -116,15 +135,13 @@ public final class Loading implements ObsoleteFiles.Files {
     }
 
     /** The replication ID and offset in the file; null if there are none. */
-    private @Nullable ReplicationPoint point(long bytes) throws IOException {
-        try (ReadableByteChannel source = disk.open(file())) {
-            return LoadedRdb.point(source, bytes);
-        }
+    private @Nullable ReplicationPoint point() throws IOException {
+        return RdbHeader.read(disk, file()).point();
     }
 
     @Override
     public boolean isObsolete() throws IOException {
-        return hasFile() && obsolete.isSet(disk.size(file()), point(disk.size(file())));
+        return hasFile() && obsolete.isSet(disk.size(file()), point());
     }
 
     @Override
@@ -132,7 +149,7 @@ public final class Loading implements ObsoleteFiles.Files {
         if (!asObsolete) {
             obsolete.remove();
         } else if (hasFile()) {
-            obsolete.set(disk.size(file()), point(disk.size(file())));
+            obsolete.set(disk.size(file()), point());
         }
     }
 
@@ -155,7 +172,8 @@ public final class Loading implements ObsoleteFiles.Files {
         }
     }
 
-    private Path file() {
+    /** The path of the RDB file. */
+    public Path file() {
         return Objects.requireNonNull(configuration.path("dbfilename"));
     }
 

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A small file that describes the data file which a node of a cluster has written last. It is beside the RDB file, or beside the folder of
+ * A small file that describes the data file which a node has written last. It is beside the RDB file, or beside the folder of
  * the append-only file. So the next start can tell a file of the operator from one that a crash has left.
  *
  * <p>A missing or torn mark says nothing. So the node removes the mark before it replaces the file, and need not sync the new one.
@@ -24,13 +24,10 @@ public final class OwnMark {
 
     private final Disk disk;
     private final Supplier<Path> marked;
-    private final boolean clustered;
 
-    /** @param clustered false for a node that keeps no mark, because no other node decides about its data */
-    public OwnMark(Disk disk, Supplier<Path> marked, boolean clustered) {
+    public OwnMark(Disk disk, Supplier<Path> marked) {
         this.disk = disk;
         this.marked = marked;
-        this.clustered = clustered;
     }
 
     private Path file() {
@@ -38,9 +35,13 @@ public final class OwnMark {
         return beside.resolveSibling(beside.getFileName() + ".own");
     }
 
+    boolean exists() {
+        return disk.exists(file());
+    }
+
     /** The removal is on disk when this method returns. */
     public void remove() throws IOException {
-        if (disk.exists(file())) {
+        if (exists()) {
             disk.delete(file());
             disk.syncDirectory(Objects.requireNonNull(file().getParent()));
         }
@@ -54,9 +55,7 @@ public final class OwnMark {
      */
     public void set(Path snapshot, long laterBytes) {
         try {
-            if (clustered) {
-                disk.write(file(), (fingerprint(snapshot) + " " + laterBytes + "\n").getBytes(StandardCharsets.US_ASCII));
-            }
+            disk.write(file(), (fingerprint(disk, snapshot) + " " + laterBytes + "\n").getBytes(StandardCharsets.US_ASCII));
         } catch (IOException _) {
             // the data do not depend on the mark
         }
@@ -66,14 +65,15 @@ public final class OwnMark {
     public boolean contradicts(Path snapshot, long laterBytes) {
         try {
             Matcher mark = TEXT.matcher(new String(disk.read(file()), StandardCharsets.US_ASCII));
-            return clustered && mark.matches()
-                    && (!mark.group(1).equals(fingerprint(snapshot)) || laterBytes < Long.parseLong(mark.group(2)));
+            return mark.matches()
+                    && (!mark.group(1).equals(fingerprint(disk, snapshot)) || laterBytes < Long.parseLong(mark.group(2)));
         } catch (IOException _) {
             return false;
         }
     }
 
-    private String fingerprint(Path snapshot) throws IOException {
+    /** Tells a data file from others by its length, its beginning and its end. */
+    public static String fingerprint(Disk disk, Path snapshot) throws IOException {
         if (!disk.exists(snapshot)) {
             return "none";
         }

@@ -14,6 +14,7 @@ public final class Persistence implements AutoCloseable {
     private final DiskBudget budget;
     private final Saves saves;
     private final Loading loading;
+    private final DataLock lock;
 
     /**
      * @param changes the number of changes since the start
@@ -24,10 +25,11 @@ public final class Persistence implements AutoCloseable {
             Supplier<ReplicationPoint> position) {
         snapshots = new Snapshots(services);
         FileMark complete = FileMark.complete(disk, () -> configuration.path("dbfilename"));
-        OwnMark own = new OwnMark(disk, () -> configuration.path("dbfilename"), configuration.flag("cluster-enabled").value());
+        OwnMark own = new OwnMark(disk, () -> configuration.path("dbfilename"));
+        lock = new DataLock(disk, log, "dbfilename");
         budget = new DiskBudget(disk, services.spools(), configuration, () -> services.codecs().estimate(services.keyspace()),
                 services.clock(), services.faults().threads().serial("disk-space"));
-        saves = new Saves(snapshots, disk, budget, complete, own, services.clock(), log, configuration, changes, position);
+        saves = new Saves(snapshots, disk, budget, complete, own, lock, services.clock(), log, configuration, changes, position);
         services.keyspace().onFlush(saves::flushed);
         loading = new Loading(services, disk, complete, own, log, configuration);
     }
@@ -53,5 +55,6 @@ public final class Persistence implements AutoCloseable {
     public void close() {
         snapshots.close();
         budget.close();
+        lock.close();
     }
 }

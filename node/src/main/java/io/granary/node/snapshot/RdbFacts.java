@@ -29,6 +29,7 @@ final class RdbFacts {
     private long committedOffset;
     private long streamDatabase = NONE;
     private long sourceVersion;
+    private long createdSeconds = NONE;
     private long usedMemory = NONE;
     private long storedMemory = NONE;
 
@@ -36,6 +37,7 @@ final class RdbFacts {
         String text = value.text(SHOWN_CHARS_MAX);
         switch (name) {
             case "redis-ver", "valkey-ver" -> producer = text.replaceAll("[^ -~]", "?");
+            case "ctime" -> createdSeconds = number(text);
             case "used-mem" -> usedMemory = number(text);
             case RdbOrigin.STORED_MEMORY -> storedMemory = number(text);
             case "repl-id" -> replicationId = text.matches(REPLICATION_ID) ? text : null;
@@ -80,6 +82,11 @@ final class RdbFacts {
     /** The highest version of a change for a source; 0 if there is none. */
     long sourceVersion() {
         return sourceVersion;
+    }
+
+    /** The Unix time of the snapshot; negative if the writer does not tell it. */
+    long createdSeconds() {
+        return createdSeconds;
     }
 
     /** The bytes that the writer has used; negative if it does not tell them. */

@@ -23,6 +23,8 @@ final class RdbFile implements ChunkSink {
     private final Path target;
     private final Path temporary;
     private final OwnMark own;
+    private final DataLock lock;
+    private final Saves.Announcement announcement;
     private final long syncBytes;
     private final NodeLog log;
     private final Consumer<Throwable> outcome;
@@ -36,12 +38,14 @@ final class RdbFile implements ChunkSink {
      * @param released called after {@code outcome}, when another snapshot may begin; the save has to be counted before that
      */
     RdbFile(
-            Disk disk, DiskBudget budget, Path target, OwnMark own, boolean steady, NodeLog log, Consumer<Throwable> outcome,
-            Runnable released) {
+            Disk disk, DiskBudget budget, Path target, OwnMark own, DataLock lock, Saves.Announcement announcement, boolean steady,
+            NodeLog log, Consumer<Throwable> outcome, Runnable released) {
         this.disk = disk;
         space = budget.claimForSave(target);
         this.target = target;
         this.own = own;
+        this.lock = lock;
+        this.announcement = announcement;
         temporary = target.resolveSibling(LeftoverFiles.name(ProcessHandle.current().pid()));
         syncBytes = steady ? SYNC_BYTES : 0;
         this.log = log;
@@ -53,6 +57,7 @@ final class RdbFile implements ChunkSink {
     public void chunk(ByteBuf bytes) throws IOException {
         try {
             if (replacement == null) {
+                lock.acquire(target);
                 replacement = new Replacement(disk, temporary, target, syncBytes);
             }
             replacement.write(bytes.nioBuffer());
@@ -64,6 +69,7 @@ final class RdbFile implements ChunkSink {
 
     @Override
     public void done() throws IOException {
+        announcement.announce(temporary, target);
         whole = true;
         own.remove();
         replacement.commit();

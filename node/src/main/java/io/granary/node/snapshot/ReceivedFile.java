@@ -131,6 +131,10 @@ public final class ReceivedFile implements AutoCloseable {
         }
     }
 
+    Path path() {
+        return path;
+    }
+
     public long length() {
         return length;
     }

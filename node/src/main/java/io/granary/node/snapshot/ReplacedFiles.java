@@ -37,12 +37,7 @@ public final class ReplacedFiles implements ProblemSource {
     private enum Role { UNDECIDED, PRIMARY, REPLICA }
 
     /** @param copy null if none could be made */
-    private record Kept(Path file, @Nullable Path copy, boolean loaded) {
-
-        String whereabouts() {
-            return copy == null ? "no copy could be kept" : "a copy is kept as " + copy;
-        }
-    }
+    private record Kept(Path file, @Nullable Path copy, boolean loaded) {}
 
     public ReplacedFiles(Disk disk, Clock clock, NodeLog log, Supplier<@Nullable ClusterView> view) {
         this.disk = disk;
@@ -57,19 +52,33 @@ public final class ReplacedFiles implements ProblemSource {
      * @param loaded whether the node starts from it
      */
     public void keep(Path file, boolean loaded) {
+        Path copy = copyOf(file);
+        kept.add(new Kept(file, copy, loaded));
+        log.warning(file.getFileName() + " was replaced while this node was down; " + whereabouts(copy) + ". "
+                + (loaded ? "If another node of the shard has later data, these count" : "The append-only file counts") + " instead. "
+                + ProblemCode.FILE_UNUSED.advice());
+    }
+
+    /** Copies a data file that the node does not load, if it cannot prove that the loaded one has all its writes. */
+    public void keepOlder(Path file, Path loaded) {
+        log.warning("This node loads " + loaded + " and not " + file + ", which may have other data; " + whereabouts(copyOf(file))
+                + ". Delete the copy if no key is missing");
+    }
+
+    private static String whereabouts(@Nullable Path copy) {
+        return copy == null ? "no copy could be kept" : "a copy is kept as " + copy;
+    }
+
+    private @Nullable Path copyOf(Path file) {
         Path copy = file.toAbsolutePath().resolveSibling(file.getFileName() + ".kept-" + clock.unixMs());
         try {
             copy(file, copy);
+            return copy;
         } catch (IOException reason) {
             log.warning(copy + " cannot be written: " + DiskReason.of(reason));
             removePartial(copy);
-            copy = null;
+            return null;
         }
-        Kept found = new Kept(file, copy, loaded);
-        kept.add(found);
-        log.warning(file.getFileName() + " was replaced while this node was down; " + found.whereabouts() + ". "
-                + (loaded ? "If another node of the shard has later data, these count" : "The append-only file counts") + " instead. "
-                + ProblemCode.FILE_UNUSED.advice());
     }
 
     private void copy(Path from, Path to) throws IOException {
@@ -122,6 +131,6 @@ public final class ReplacedFiles implements ProblemSource {
         kept.removeIf(each -> (each.loaded() && role == Role.PRIMARY) || (each.copy() != null && !disk.exists(each.copy())));
         kept.stream().filter(each -> !each.loaded() || role == Role.REPLICA).forEach(each -> report.add(Problem.of(
                 ProblemCode.FILE_UNUSED, Effect.NONE, "has found a replaced " + each.file().getFileName() + ", but uses the data of its "
-                        + (each.loaded() ? "shard" : "append-only file") + "; " + each.whereabouts())));
+                        + (each.loaded() ? "shard" : "append-only file") + "; " + whereabouts(each.copy()))));
     }
 }

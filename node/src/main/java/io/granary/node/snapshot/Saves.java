@@ -1,11 +1,14 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.config.BadValueException;
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.SavePoints;
 import io.granary.node.config.SavePoints.SavePoint;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.disk.Disk;
@@ -47,6 +50,7 @@ public final class Saves {
     private final DiskBudget budget;
     private final FileMark mark;
     private final OwnMark own;
+    private final DataLock lock;
     private final Clock clock;
     private final NodeLog log;
     private final Configuration configuration;
@@ -57,6 +61,8 @@ public final class Saves {
     private final BooleanSetting stopsWrites;
     private final AtomicReference<SaveState> state;
     private Consumer<Boolean> refusal = _ -> { };
+    private Order order = () -> (_, _) -> { };
+    private volatile Announcement announcement = order.atTheCut();
     /**
      * Whether a save has to begin soon. Set without the monitor: FLUSHALL sets it while it locks slots, and a thread that begins a
      * save holds the monitor and may be waiting for these slots.
@@ -93,13 +99,14 @@ public final class Saves {
      *     no replication log
      */
     public Saves(
-            Snapshots snapshots, Disk disk, DiskBudget budget, FileMark mark, OwnMark own, Clock clock, NodeLog log,
+            Snapshots snapshots, Disk disk, DiskBudget budget, FileMark mark, OwnMark own, DataLock lock, Clock clock, NodeLog log,
             Configuration configuration, LongSupplier changes, Supplier<ReplicationPoint> position) {
         this.snapshots = snapshots;
         this.disk = disk;
         this.budget = budget;
         this.mark = mark;
         this.own = own;
+        this.lock = lock;
         this.clock = clock;
         this.log = log;
         this.configuration = configuration;
@@ -112,6 +119,55 @@ public final class Saves {
         snapshots.onTurn(this::due);
         points.onChange(this::refuseOrAllow);
         stopsWrites.onChange(this::refuseOrAllow);
+        ChangeListener moved = this::targetChanged;
+        configuration.text("dir").onChange(moved);
+        configuration.text("dbfilename").onChange(moved);
+    }
+
+    /** Locks the file at the start. A node without save points locks it only at its first save, so such nodes can share a directory. */
+    public void lockFile() throws StartFailure {
+        try {
+            if (hasPoints()) {
+                lock.acquire(target());
+            } else if (disk.exists(target())) {
+                lock.requireFree(target());
+            }
+        } catch (DataLock.InUseException inUse) {
+            throw new StartFailure(DiskReason.of(inUse));
+        }
+    }
+
+    private void targetChanged() throws BadValueException {
+        try {
+            if (hasPoints()) {
+                lock.acquire(target());
+            }
+        } catch (DataLock.InUseException inUse) {
+            throw new BadValueException(DiskReason.of(inUse));
+        }
+    }
+
+    /** Records whether a new RDB file is newer than the append-only file. */
+    @FunctionalInterface
+    public interface Order {
+
+        /** Called at the moment that the new file shows, while the data cannot change. */
+        Announcement atTheCut();
+    }
+
+    /** Gets a complete file before it is renamed to {@code target}. May wait for the disk. An exception makes the save fail. */
+    @FunctionalInterface
+    public interface Announcement {
+        void announce(Path next, Path target) throws IOException;
+    }
+
+    public void orderBy(Order recorder) {
+        order = recorder;
+    }
+
+    /** The replication ID and offset of the data; null if there is no replication log. All slots are locked. */
+    public ReplicationPoint position() {
+        return position.get();
     }
 
     /** The results of the saves so far. */
@@ -257,12 +313,14 @@ public final class Saves {
         cuts.incrementAndGet();
         changesAtTheCut = changes.getAsLong();
         flushesAtTheCut = flushes.get();
+        announcement = order.atTheCut();
         pointAtTheCut = position.get();
         return pointAtTheCut;
     }
 
     private RdbFile file(RdbForm form, Consumer<Throwable> ended, Runnable released) {
-        return new RdbFile(disk, budget, target(), own, steady.value(), log, failure -> {
+        Path target = target();
+        return new RdbFile(disk, budget, target, own, lock, (next, to) -> announcement.announce(next, to), steady.value(), log, failure -> {
             // a cancelled save does not change the last result
             if (!(failure instanceof InterruptedException)) {
                 yielded = failure instanceof DiskBudget.Reserved;
@@ -330,6 +388,8 @@ public final class Saves {
         if (!hasPoints() && !disk.exists(target())) {
             return false;
         }
+        lock.acquire(target());
+        order.atTheCut().announce(file.path(), target());
         own.remove();
         file.moveTo(target());
         snapshots.codecs().rdbFileHas(file.codec());

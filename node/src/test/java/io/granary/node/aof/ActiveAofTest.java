@@ -50,8 +50,8 @@ class ActiveAofTest {
         log.onDropped(state::dataReplaced);
         // the test checks the replies instead of the events, and creates the next base file itself
         aof = new ActiveAof(
-                new AofFolders(disk.disk(), settings).current(), state, log, settings, condition, gate, () -> ID, Clock.SYSTEM,
-                NodeLog.silent(), () -> { }, () -> { }, TestFaults.threads());
+                new AofFolders(disk.disk(), settings, NodeLog.silent()).current(), state, log, settings, condition, gate, () -> ID,
+                Clock.SYSTEM, NodeLog.silent(), () -> { }, () -> { }, TestFaults.threads());
     }
 
     @AfterEach

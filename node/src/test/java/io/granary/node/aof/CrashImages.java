@@ -39,6 +39,7 @@ final class CrashImages {
     private final Map<Map<Path, String>, Long> images = new LinkedHashMap<>();
     private long promised;
     private boolean killed;
+    private boolean refusesAppends;
 
     CrashImages(Path folder) {
         this.folder = folder;
@@ -53,6 +54,11 @@ final class CrashImages {
     /** The process ends: nothing more reaches the files. */
     void kill() {
         killed = true;
+    }
+
+    /** Sets whether writes to incremental files fail. */
+    void refuseAppends(boolean on) {
+        refusesAppends = on;
     }
 
     /** The node has promised that so many writes are on disk. */
@@ -114,6 +120,9 @@ final class CrashImages {
     private Disk.OpenFile follow(Disk.OpenFile open, Path path) {
         File file = names.get(path);
         return proxy(Disk.OpenFile.class, (method, arguments) -> {
+            if (refusesAppends && method.getName().equals("write") && path.toString().endsWith(".incr.aof")) {
+                throw new IOException("No space left on device");
+            }
             String before = file.content;
             Object result = method.invoke(open, arguments);
             if (method.getName().equals("sync")) {

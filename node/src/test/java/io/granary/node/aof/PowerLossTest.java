@@ -7,6 +7,7 @@ import io.granary.node.Node;
 import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TestNode;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,11 +34,13 @@ import org.junit.jupiter.api.io.TempDir;
 class PowerLossTest {
 
     private static final String APPEND_ONLY = "--appendonly yes";
+    private static final String SNAPSHOTS = "--appendonly no --save 3600 1";
 
     @TempDir
     private Path folder;
     private CrashImages crashes;
     private Node node;
+    private int port;
     private Connection client;
     private long writes;
 
@@ -117,13 +121,129 @@ class PowerLossTest {
         saveTwice("--appendonly no --rdbcompression lz4");
     }
 
-    private void saveTwice(String directives) throws IOException, StartFailure {
-        start(directives);
-        for (int i = 0; i < 2; i++) {
+    @Simulated
+    void aSavedWriteSurvivesBesideAnAppendOnlyFileWithoutFsyncs() throws IOException, StartFailure {
+        start(APPEND_ONLY + " --appendfsync no");
+        save();
+        save();
+        client.configure("appendfsync", "everysec");
+        writeToDisk();
+
+        requireNewestFile();
+    }
+
+    @Simulated
+    void theNewestFileCountsWhileTheAppendOnlyFileIsTurnedOnAndOff() throws IOException, StartFailure {
+        start(SNAPSHOTS);
+        save();
+        for (String preamble : List.of("no", "yes")) {
+            client.configure("aof-use-rdb-preamble", preamble);
+            client.configure("appendonly", "yes");
+            writeToDisk();
             write();
+            client.configure("appendonly", "no");
+            save();
+        }
+
+        requireNewestFile();
+    }
+
+    @Simulated
+    void theNewestFileCountsWhileTheDirectiveChangesWithEachRestart() throws IOException, StartFailure {
+        start(APPEND_ONLY + " --appendfsync no");
+        write();
+        kill();
+        start(SNAPSHOTS);
+        save();
+        kill();
+        start(APPEND_ONLY);
+        assertThat(client.ask("SAVE").text()).isEqualTo("OK");
+        kill();
+        start(APPEND_ONLY);
+        writeToDisk();
+
+        requireNewestFile();
+    }
+
+    @Simulated
+    void aRewriteWithoutTheAppendOnlyFileCountsUntilTheNextSave() throws IOException, StartFailure {
+        start(SNAPSHOTS);
+        save();
+        write();
+        client.ask("BGREWRITEAOF");
+        await().until(() -> !isRewriting());
+        crashes.promise(writes);
+        save();
+
+        requireNewestFile();
+    }
+
+    @Simulated
+    void aSaveCountsWhileTheAppendOnlyFileCannotBeWritten() throws IOException, StartFailure {
+        start(APPEND_ONLY);
+        writeToDisk();
+        crashes.refuseAppends(true);
+        try (Connection unanswered = Connection.to(port)) {
+            unanswered.send("INCR writes\r\n");
+            writes++;
+            await().until(() -> client.ask("INFO", "persistence").text().contains("aof_last_write_status:err"));
             assertThat(client.ask("SAVE").text()).isEqualTo("OK");
             crashes.promise(writes);
         }
+        crashes.refuseAppends(false);
+        await().until(() -> client.ask("INFO", "persistence").text().contains("aof_last_write_status:ok"));
+        writeToDisk();
+
+        requireNewestFile();
+    }
+
+    @Simulated
+    void aFullSyncInMemoryReplacesBothFiles() throws IOException, StartFailure {
+        syncFully("yes", "swapdb");
+    }
+
+    @Simulated
+    void aFullSyncBecomesTheBaseFile() throws IOException, StartFailure {
+        syncFully("yes", "disabled");
+    }
+
+    @Simulated
+    void aFullSyncBecomesTheRdbFileBesideAStaleAppendOnlyFile() throws IOException, StartFailure {
+        syncFully("no", "disabled");
+    }
+
+    /** The primary has the higher count at the lower offset. */
+    private void syncFully(String appendOnly, String load) throws IOException, StartFailure {
+        start(APPEND_ONLY + " --save 3600 1 --loading-process-events-interval-bytes 1024 --repl-diskless-load " + load);
+        save();
+        writeToDisk();
+        client.configure("appendonly", appendOnly);
+        try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0"); Connection ofPrimary = primary.connect()) {
+            ofPrimary.ask("MSET", "writes", Long.toString(++writes), "ballast", "x".repeat(2000));
+            client.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
+            await().until(() -> client.ask("INFO", "replication").text().contains("master_link_status:up"));
+            await().until(() -> client.ask("INFO", "persistence").text().contains("rdb_changes_since_last_save:0")
+                    && client.ask("SAVE").text().equals("OK"));
+            crashes.promise(writes);
+            client.ask("REPLICAOF", "NO", "ONE");
+        }
+        if (appendOnly.equals("yes")) {
+            writeToDisk();
+        }
+
+        requireNewestFile();
+    }
+
+    private void save() {
+        write();
+        await().until(() -> client.ask("SAVE").text().equals("OK"));
+        crashes.promise(writes);
+    }
+
+    private void saveTwice(String directives) throws IOException, StartFailure {
+        start(directives);
+        save();
+        save();
 
         requirePromisedWrites("--appendonly no");
     }
@@ -133,9 +253,9 @@ class PowerLossTest {
     }
 
     private void start(Path directory, Disk disk, String directives) throws IOException, StartFailure {
-        int port = NodePorts.next();
-        Configuration configuration = Configuration.of(Stream.concat(Stream.of(directives.split(" ")), Stream.of("--bind", "127.0.0.1",
-                "--port", Integer.toString(port), "--dir", directory.toString(), "--save", "", "--io-threads", "1"))
+        port = NodePorts.next();
+        Configuration configuration = Configuration.of(Stream.concat(Stream.of("--bind", "127.0.0.1", "--port", Integer.toString(port),
+                "--dir", directory.toString(), "--save", "", "--io-threads", "1"), Stream.of(directives.split(" ")))
                 .toArray(String[]::new));
         node = new Node(configuration, NodeLog.open(configuration, System.out), Surroundings.MACHINE.with(disk), new Shutdown());
         node.start();
@@ -178,9 +298,17 @@ class PowerLossTest {
 
     private void requirePromisedWrites(String directives) throws IOException {
         kill();
-        int number = 0;
+        startEachImage(directives);
+    }
+
+    private void requireNewestFile() throws IOException {
+        requirePromisedWrites(APPEND_ONLY);
+        startEachImage(SNAPSHOTS);
+    }
+
+    private void startEachImage(String directives) throws IOException {
         for (Map.Entry<Map<Path, String>, Long> image : crashes.images().entrySet()) {
-            Path copy = Files.createDirectory(folder.resolve("image-" + number++));
+            Path copy = Files.createTempDirectory(folder, "image-");
             for (Map.Entry<Path, String> file : image.getKey().entrySet()) {
                 Path path = copy.resolve(file.getKey());
                 Files.createDirectories(path.getParent());
@@ -193,7 +321,9 @@ class PowerLossTest {
             } catch (StartFailure failure) {
                 throw new AssertionError("no node starts with " + files, failure);
             }
-            assertThat(Long.parseLong(client.ask("INCRBY", "writes", "0").text())).as(files).isBetween(image.getValue(), writes);
+            assertThat(Long.parseLong(client.ask("INCRBY", "writes", "0").text())).as("%s with %s", directives, files)
+                    .isBetween(image.getValue(), writes);
+            assertThat(copy).as("a doubt about %s", files).isDirectoryNotContaining("glob:**.kept-*");
             client.close();
             node.stop();
         }

@@ -78,6 +78,7 @@ final class BusNode implements AutoCloseable {
     static BusNode start(Path directory, int busPort, long nodeTimeoutMs, Clock clock, ReplicationOrders replication)
             throws IOException {
         BusNode node = new BusNode(directory, busPort, nodeTimeoutMs, clock);
+        node.driver.lock();
         node.driver.start(List.of(new BindAddress("127.0.0.1", false)), busPort,
                 new SocketMark(Configuration.initial(), NodeLog.silent()), replication);
         return node;

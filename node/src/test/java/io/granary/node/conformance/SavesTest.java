@@ -8,6 +8,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.process.Shutdown.Wish;
+import io.granary.node.simulation.Folders;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
@@ -344,7 +345,7 @@ class SavesTest {
         Path gone = Files.createDirectory(folder.resolve("gone"));
         try (LiveServer server = kind.start("--dir", gone.toString(), "--save", "3600 1000");
                 Connection client = server.connect()) {
-            Files.delete(gone);
+            Folders.delete(gone);
             assertThat(client.ask("BGSAVE").text()).isEqualTo("Background saving started");
             await().until(() -> persistence(client, "rdb_last_bgsave_status").equals("err"));
             assertThat(client.ask("SET", "a", "1").text()).isEqualTo(MISCONF);

@@ -4,6 +4,8 @@ import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the last position in the replication log that an incremental file contains, without loading the file. */
@@ -46,14 +48,32 @@ public final class IncrementTail {
         return UNKNOWN;
     }
 
-    /** The last replication ID; null if the file has none. Reads the line before each batch, because a value may look like such a line. */
+    /** The last replication ID; null if the file has none. */
     public static @Nullable String historyId(Disk disk, Path file) throws IOException {
         return historyId(disk, file, PIECE_BYTES);
     }
 
     /** As the other method, in pieces of this length. */
     static @Nullable String historyId(Disk disk, Path file, int pieceBytes) throws IOException {
-        String id = null;
+        List<String> ids = histories(disk, file, pieceBytes).ids();
+        return ids.isEmpty() ? null : ids.getLast();
+    }
+
+    /**
+     * The histories in a file.
+     *
+     * @param ids their replication IDs, latest last
+     * @param continuedWithoutOffsets whether commands follow that Redis or Valkey has written
+     */
+    public record Histories(List<String> ids, boolean continuedWithoutOffsets) {}
+
+    /** Reads the line before each batch, because a value may look like such a line. */
+    public static Histories histories(Disk disk, Path file) throws IOException {
+        return histories(disk, file, PIECE_BYTES);
+    }
+
+    private static Histories histories(Disk disk, Path file, int pieceBytes) throws IOException {
+        List<String> ids = new ArrayList<>();
         long size = disk.size(file);
         long start = 0;
         while (start < size) {
@@ -68,14 +88,15 @@ public final class IncrementTail {
                     at += Annotation.LOG_BYTES + batch;
                 } else if (history != null) {
                     at += Annotation.HISTORY_BYTES;
-                    id = history.id();
+                    ids.add(history.id());
                 } else {
-                    return id;
+                    return new Histories(ids, left > 0 && (piece.get((int) at) == '*'
+                            || Annotation.begins(piece, (int) at, piece.limit(), Annotation.TIME)));
                 }
             }
             start += at;
         }
-        return id;
+        return new Histories(ids, false);
     }
 
     /**

@@ -212,7 +212,9 @@ class CompressedFilesTest {
             await().until(() -> memory(client, "compression_slots") > 0);
             write(client, BATCH, CompressedFilesTest::session);
             client.ask("SAVE");
-            try (RedisServer other = RedisServer.run(launcher.toString(), "--dir", folder.toString(), "--repl-diskless-load", "disabled")) {
+            Path copy = Files.createDirectory(folder.resolve("copy"));
+            Files.copy(folder.resolve("dump.rdb"), copy.resolve("dump.rdb"));
+            try (RedisServer other = RedisServer.run(launcher.toString(), "--dir", copy.toString(), "--repl-diskless-load", "disabled")) {
                 assertThat(digest(other.connection())).isEqualTo(digest(client));
                 other.ask("REPLICAOF", "127.0.0.1", Integer.toString(node.port()));
                 await().untilAsserted(() -> assertThat(other.connection().cli("PROBLEMS")).contains("needs the native library"));
