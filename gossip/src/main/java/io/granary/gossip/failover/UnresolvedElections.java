@@ -58,6 +58,7 @@ public final class UnresolvedElections {
 
         /** The elections up to this epoch are resolved: no other node has replaced the node in them, or the result is known. */
         private long resolvedEpoch;
+        private long resolvedMs;
 
         /** When this node sent the last ping to which the node replied as a follower; 0 for a primary. */
         private long followerAtMs;
@@ -67,6 +68,8 @@ public final class UnresolvedElections {
     private final Messages messages;
     private final DepartedVoters departed;
     private final Map<Node, Elections> elections = new WeakHashMap<>();
+    /** The last report that this node is contested in an epoch that it has resolved. */
+    private long reportedEpoch;
     private long reportedContestedMs;
 
     public UnresolvedElections(ClusterState state, Messages messages) {
@@ -117,6 +120,7 @@ public final class UnresolvedElections {
         if (node != null && !node.is(NodeFlag.HANDSHAKE) && entry.contestedEpoch() > of(node).resolvedEpoch) {
             markContested(node, entry.contestedEpoch());
         } else if (node == state.myself && entry.contestedEpoch() >= state.myself.configEpoch()) {
+            reportedEpoch = entry.contestedEpoch();
             reportedContestedMs = state.nowMs;
         }
     }
@@ -141,11 +145,16 @@ public final class UnresolvedElections {
     }
 
     /**
-     * Whether another node still reports a contest that this primary has resolved. It may have missed the last reply of the candidate. With
-     * few named voters, the lease may depend on that one node.
+     * Whether another node still reports a contest that this primary has resolved. It may have missed the last reply of the candidate, or
+     * wait for a dead node of the shard that this primary does not know. The lease may depend on that one node.
+     *
+     * <p>An early report may only have crossed the candidate's reply, and soon expires. A later one counts for longer, so that it outlasts
+     * the time between two heartbeats.
      */
     boolean isStillReportedContested() {
-        return state.voters.list().isNamed() && state.nowMs - reportedContestedMs < Pledges.durationMs(state) + state.voters.roundTripMs();
+        long lateMs = Math.clamp(reportedContestedMs - of(state.myself).resolvedMs, 0, state.settings.nodeTimeoutMs());
+        return reportedEpoch >= Math.max(1, state.myself.configEpoch())
+                && state.nowMs - reportedContestedMs < Pledges.durationMs(state) + state.voters.roundTripMs() + lateMs;
     }
 
     private void markContested(Node node, long epoch) {
@@ -185,6 +194,7 @@ public final class UnresolvedElections {
 
     private void resolve(Node node) {
         of(node).resolvedEpoch = node.contestedEpoch;
+        of(node).resolvedMs = state.nowMs;
         state.contest(node, 0);
         state.changedLazySave();
     }
