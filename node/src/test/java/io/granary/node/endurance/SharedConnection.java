@@ -2,8 +2,8 @@ package io.granary.node.endurance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.fault.NodeThreads;
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -60,8 +60,8 @@ final class SharedConnection {
     /** Stops sending, and requires one reply for each request. */
     void end() {
         ending = true;
-        Uninterruptibles.joinUninterruptibly(sender);
-        Uninterruptibles.joinUninterruptibly(receiver);
+        NodeThreads.joinUninterruptibly(sender);
+        NodeThreads.joinUninterruptibly(receiver);
         assertThat(replies).hasSameSizeAs(sentNanos);
         assertThat(connection.cli("ECHO", "last")).isEqualTo("\"last\"");
         connection.close();
