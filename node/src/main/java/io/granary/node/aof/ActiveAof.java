@@ -154,12 +154,13 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
 
     @Override
     public long appendedBytes() {
-        return history.offset();
+        return writer.allowance().appendedBytes();
     }
 
     @Override
-    public void pauseAfter(long offset) {
-        writer.pauseAfter(offset);
+    public void pauseAfter(long appendedBytes) {
+        writer.allowance().pauseAfter(appendedBytes);
+        writer.wake();
     }
 
     @Override

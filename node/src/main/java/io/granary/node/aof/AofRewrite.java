@@ -36,8 +36,8 @@ final class AofRewrite implements BaseFile.Outcome {
 
         void begun();
 
-        /** Changes will go to this file, which stays even if the rewrite fails. */
-        default void continuesIn(IncrementFile file) {}
+        /** The changes during the rewrite take disk space, which they keep even if it fails. */
+        default void continuesWithin(DiskAllowance allowance) {}
 
         /** @param bytes the length of all files now */
         void succeeded(long bytes);
@@ -82,7 +82,7 @@ final class AofRewrite implements BaseFile.Outcome {
         plan = made;
         if (made.continues()) {
             folder.replace(longer);
-            progress.continuesIn(made.file());
+            progress.continuesWithin(aof.writer().allowance());
         }
         return folder.file(made.manifest().newBase());
     }

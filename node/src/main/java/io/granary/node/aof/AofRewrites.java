@@ -36,7 +36,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     private volatile @Nullable RdbStream stream;
     /** The incremental file that has to leave disk space for the running rewrite. */
-    private volatile @Nullable IncrementFile limited;
+    private volatile DiskAllowance.@Nullable Share limited;
     /** Why the last rewrite has failed; null if it has not. */
     private volatile @Nullable String failure;
     private volatile long retryNanos;
@@ -92,8 +92,8 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     }
 
     boolean delaysWrites() {
-        IncrementFile file = limited;
-        return file != null && file.isAtLimit();
+        DiskAllowance.Share share = limited;
+        return share != null && share.isExceeded();
     }
 
     void beginIfDue(@Nullable ActiveAof aof) {
@@ -159,11 +159,10 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     }
 
     @Override
-    public void continuesIn(IncrementFile file) {
+    public void continuesWithin(DiskAllowance allowance) {
         DiskSpace space = budget.measure();
         if (space != null) {
-            file.limit(space.incrementBytesMax());
-            limited = file;
+            limited = allowance.limit(space.incrementBytesMax());
         }
     }
 
@@ -189,7 +188,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     @Override
     public void over(AofFolder folder) {
-        IncrementFile file = limited;
+        DiskAllowance.Share share = limited;
         limited = null;
         boolean keepsHistory = settings.keepsHistory();
         // the order matters: waiting changes and the next rewrite need the space of the replaced files
@@ -198,8 +197,8 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
                 deleteHistory(folder);
             }
             budget.measure();
-            if (file != null) {
-                file.limit(Long.MAX_VALUE);
+            if (share != null) {
+                share.end();
             }
         });
         state.rewriteOver();

@@ -23,7 +23,6 @@ final class IncrementFile {
     private volatile long writtenOffset;
     private volatile long syncedOffset;
     private volatile long bytes;
-    private volatile long bytesMax = Long.MAX_VALUE;
     private volatile @Nullable IOException broken;
     private long syncedBytes;
     private boolean closed;
@@ -116,15 +115,6 @@ final class IncrementFile {
     }
 
     // ---- by any thread ----
-
-    /** Sets the length from which further changes have to wait. The last write may exceed it. */
-    void limit(long length) {
-        bytesMax = length;
-    }
-
-    boolean isAtLimit() {
-        return bytes > bytesMax;
-    }
 
     /** Calls fsync for all bytes that were written so far. */
     synchronized void sync() throws IOException {

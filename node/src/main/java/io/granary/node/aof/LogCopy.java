@@ -3,6 +3,7 @@ package io.granary.node.aof;
 import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.persistence.aof.RequestScanner;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import java.util.List;
 final class LogCopy {
 
     private static final int SLICE_BYTES_MAX = 1 << 30;
+    private static final int SCANNED_BYTES = 4096;
 
     private final ReplicationLog log;
     private final IncrementFile file;
@@ -110,6 +112,29 @@ final class LogCopy {
     /** Whether the file contains the log up to this offset. */
     boolean reaches(long offset) {
         return begun && batch.isEmpty() && from.offset() >= offset;
+    }
+
+    /** The end of a unit soon after so many further bytes, but at most {@code end}. A replica may be megabytes ahead of its file. */
+    long endAfter(long bytes, long end) {
+        long start = from.offset();
+        if (end - start <= bytes) {
+            return end;
+        }
+        try (LogReader ahead = log.reader(start)) {
+            RequestScanner scanner = new RequestScanner();
+            while (ahead != null && scanner.unitEnd() <= bytes) {
+                ByteBuf part = ahead.next(SCANNED_BYTES);
+                if (part == null) {
+                    break;
+                }
+                try {
+                    scanner.scan(part.nioBuffer());
+                } finally {
+                    part.release();
+                }
+            }
+            return scanner.unitEnd() > bytes ? Math.min(end, start + scanner.unitEnd()) : end;
+        }
     }
 
     /**

@@ -47,6 +47,7 @@ final class LogWriter implements AutoCloseable {
     private final LongSupplier waits;
     private final FileSync syncs;
     private final GroupCommit group;
+    private final DiskAllowance allowance = new DiskAllowance();
 
     private volatile @Nullable LogCopy current;
     /** The copy that follows the current one. */
@@ -60,7 +61,6 @@ final class LogWriter implements AutoCloseable {
     private volatile @Nullable LogCopy uncovered;
     private volatile @Nullable LogCopy unwanted;
     private volatile boolean resting;
-    private volatile long pauseOffset = Long.MAX_VALUE;
     private volatile boolean closing;
     private volatile boolean closed;
     /** Whether an fsync has to follow each write at once. */
@@ -219,10 +219,9 @@ final class LogWriter implements AutoCloseable {
         return now != null && now.syncedOffset() >= offset && (after == null || after.begin() >= offset);
     }
 
-    /** Writes nothing more once the file has passed this offset of the log, until the next call. */
-    void pauseAfter(long offset) {
-        pauseOffset = offset;
-        wake();
+    /** Call {@link #wake} after it has grown. */
+    DiskAllowance allowance() {
+        return allowance;
     }
 
     /** Lets an fsync follow what is written next, although it is not due yet. */
@@ -336,7 +335,7 @@ final class LogWriter implements AutoCloseable {
         // the order matters: an event loop does not wake this thread while it waits for more clients, but its writes are seen below
         long gathering = gatheringNanos();
         boolean more = now != null && !failure.lasts() && !syncs.holding() && now.hasWritable() && log.offset() <= end.getAsLong()
-                && !waitsForSpace(now);
+                && spaceBytes() >= 0;
         long nanos = gathering > 0 || more ? gathering : Math.max(1, restNanos(now));
         if (nanos > 0) {
             LockSupport.parkNanos(nanos);
@@ -417,13 +416,14 @@ final class LogWriter implements AutoCloseable {
         }
     }
 
-    /** Whether a rewrite may need the remaining disk space. To the rest of the node, this is a slow disk. */
-    private boolean waitsForSpace(LogCopy now) {
-        return (now.file().isAtLimit() || now.offset() > pauseOffset) && !hurried && next == null && !failure.lasts();
+    /** Negative if a rewrite may need the remaining disk space. To the rest of the node, this is a slow disk. */
+    private long spaceBytes() {
+        return hurried || failure.lasts() ? Long.MAX_VALUE : allowance.restBytes();
     }
 
     private boolean write(LogCopy now) throws IOException {
-        if (waitsForSpace(now)) {
+        long spaceBytes = spaceBytes();
+        if (spaceBytes < 0) {
             return false;
         }
         // read this first, because a client appends its write before it begins to wait
@@ -434,7 +434,10 @@ final class LogWriter implements AutoCloseable {
         if (after != null) {
             to = Math.min(to, after.begin());
         }
-        if (!now.copy(to, settings.notesTime() ? clock.unixMs() / 1000 : 0)) {
+        long fileBytes = now.file().bytes();
+        boolean copied = now.copy(now.endAfter(spaceBytes, to), settings.notesTime() ? clock.unixMs() / 1000 : 0);
+        allowance.appended(now.file().bytes() - fileBytes);
+        if (!copied) {
             // only the first lines of the file may have been missing
             solved();
             return false;

@@ -32,7 +32,7 @@ public record DiskSpace(long freeBytes, long totalBytes, long snapshotBytes, lon
         return fitsSnapshot() && garbageBytes > Math.max(marginBytes() / 4, spareBytes());
     }
 
-    /** How far the incremental file may grow during a rewrite that begins now. If the base does not fit anyway, no write waits for it. */
+    /** How far the incremental files may grow during a rewrite that begins now. If the base does not fit anyway, no write waits for it. */
     public long incrementBytesMax() {
         return fitsSnapshot() ? Math.max(0, spareBytes()) : Long.MAX_VALUE;
     }
