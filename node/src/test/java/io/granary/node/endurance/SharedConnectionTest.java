@@ -20,7 +20,7 @@ final class SharedConnectionTest {
     private static final int ROUND_TRIP_MS = 100;
     private static final int PERIOD_MS = 7;
     /** The writes that one connection sends in a round trip. */
-    private static final int OPEN_WRITES = 2 * ROUND_TRIP_MS / PERIOD_MS / 3;
+    private static final long OPEN_WRITES = 2L * ROUND_TRIP_MS / PERIOD_MS / 3;
     private static final int FSYNC_MS = 30;
 
     private DurableCluster cluster;
