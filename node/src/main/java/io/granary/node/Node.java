@@ -32,7 +32,6 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.pubsub.KeyspaceNotifications;
 import io.granary.node.replication.Replication;
-import io.granary.node.replication.StoredPromotion;
 import io.granary.node.standalone.PassedClients;
 import io.granary.node.standalone.StandaloneCommands;
 import io.granary.node.standalone.StandaloneEntrance;
@@ -346,21 +345,16 @@ public final class Node implements Server {
         }
         condition.restrictions().set(Restriction.LOADING, files.delayClients() || peers.agreement().isCatchingUp());
         base.tls().start();
-        StoredPromotion promotion = new StoredPromotion(base.surroundings().disk(), base.configuration(), copies.replication(), base.log());
+        followAsConfigured();
         if (base.clustered()) {
             cluster.lock();
             // the first heartbeat reports the offset of the files
             files.choose();
-        } else {
-            promotion.followAsConfigured();
         }
         cluster.start(clusterReplication);
         listener.start();
         // a server that was started twice reports its port, as Redis does
         files.choose();
-        if (!base.clustered()) {
-            promotion.start();
-        }
         metricsPort.start();
         housekeeping.start();
         tasks.startLoading();
@@ -396,6 +390,14 @@ public final class Node implements Server {
 
     boolean makeDurable(long offset) {
         return copies.appendOnlyFile().makeDurable(offset);
+    }
+
+    private void followAsConfigured() {
+        String primary = base.configuration().text("replicaof").value();
+        if (!base.clustered() && !primary.isEmpty()) {
+            int space = primary.lastIndexOf(' ');
+            copies.replication().follow(primary.substring(0, space), Integer.parseInt(primary.substring(space + 1)));
+        }
     }
 
     @Override

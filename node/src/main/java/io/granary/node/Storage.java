@@ -92,7 +92,7 @@ record Storage(
 
     /** The disk space that spools leave free. A node that writes no files by itself needs none for its uncompressed values. */
     private static long fileBytes(Keyspace keyspace, Configuration configuration) {
-        boolean writesFiles = configuration.writesDataFiles();
+        boolean writesFiles = configuration.flag("appendonly").value() || !configuration.text("save").isEmpty();
         return writesFiles ? new FileCodecs(configuration).estimate(keyspace) : keyspace.usedMemory();
     }
 

@@ -85,7 +85,7 @@ final class AofSettings {
 
     /** Whether the operator has turned off both the append-only file and the save points. */
     boolean keepsNoFiles() {
-        return !configuration.writesDataFiles();
+        return !enabled() && configuration.text("save").isEmpty();
     }
 
     /** The path to which the lock and the marks of the append-only file add their endings. Several servers may share one folder. */

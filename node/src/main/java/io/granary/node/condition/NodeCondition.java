@@ -285,8 +285,7 @@ public final class NodeCondition {
     /** Whether commands on data are refused because the link to the primary is down and the data is stale or missing. */
     public boolean stale() {
         Restrictions.State state = restrictions.state();
-        boolean empty = state.isActive(Restriction.EMPTIED) || state.isActive(Restriction.UNSYNCED);
-        return state.isActive(Restriction.STALE) || (empty && !state.isActive(Restriction.LOADING));
+        return state.isActive(Restriction.STALE) || (state.isActive(Restriction.EMPTIED) && !state.isActive(Restriction.LOADING));
     }
 
     /** Whether a script is busy. The node evicts and expires no keys until the script ends. */

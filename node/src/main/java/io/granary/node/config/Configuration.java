@@ -362,16 +362,6 @@ public final class Configuration {
                 .toList();
     }
 
-    /** The raw value that the node has started with, or that the last {@link #rewrite} has saved. */
-    public String savedValue(String name) {
-        return text(name).savedValue();
-    }
-
-    /** Whether the node has the append-only file or save points. */
-    public boolean writesDataFiles() {
-        return flag("appendonly").value() || !text("save").isEmpty();
-    }
-
     /** Records a value that clients have changed without CONFIG SET, for example with REPLICAOF. Listeners are not called. */
     public void note(String name, String value) {
         Setting setting = text(name);

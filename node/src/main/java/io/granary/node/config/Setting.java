@@ -96,11 +96,6 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
         return before != null && !before.equals(raw);
     }
 
-    final String savedValue() {
-        String before = saved;
-        return before == null ? raw : before;
-    }
-
     /** Notes that the value was set while the node ran. */
     final void changedFrom(String before) {
         markChosen();

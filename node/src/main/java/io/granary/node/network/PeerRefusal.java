@@ -7,7 +7,7 @@ public enum PeerRefusal {
     WRONG_PASSWORD,
     /** The other node needs a login, gives the user too few rights, or is in protected mode. */
     NO_ACCESS,
-    /** The primary or the replica refuses a full sync, because the replica has the only copy of some writes. */
+    /** The primary refuses a full sync, because the replica has the only copy of some writes. */
     LATER_WRITES,
     /** Any other error, or a failure without a reply. */
     OTHER;

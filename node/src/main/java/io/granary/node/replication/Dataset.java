@@ -410,7 +410,7 @@ public final class Dataset {
     }
 
     private void follow(@Nullable ReplicationPoint point, SlotSet ownedSlots, Handshake.Step.FullSync place) {
-        history.follow(history.afterFullSync(idsOf(point, place)), place.offset());
+        history.follow(idsOf(point, place), place.offset());
         history.select(point == null ? 0 : point.database());
         history.committedUpTo(point == null ? 0 : point.committedOffset());
         synced = true;

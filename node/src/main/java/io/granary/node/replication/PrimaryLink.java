@@ -9,7 +9,6 @@ import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
-import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.keyspace.HeldLongException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -346,7 +345,6 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
             case Handshake.Step.Wait _ -> { }
             case Handshake.Step.Retry(String reason) -> end(LinkEnd.Kind.LATER, reason, refusal);
             case Handshake.Step.Refuse(String reason) -> end(LinkEnd.Kind.FAULT, reason, refusal);
-            case Handshake.Step.FullSync full when owner.hasRefused(full) -> refuseSnapshot();
             case Handshake.Step.FullSync full -> {
                 log.notice("Full resync from master: " + full.id() + ":" + full.offset());
                 accepted();
@@ -417,24 +415,12 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
 
     @Override
     public boolean claim(ReceivedFile file, ReceivedFile.Content content) {
-        return accepts(content.point()) && owner.claim(this, file, content, Objects.requireNonNull(place));
+        return owner.claim(this, file, content, Objects.requireNonNull(place));
     }
 
     @Override
     public boolean loaded(ShadowLoad data, LoadedRdb rdb) {
-        return accepts(rdb.replication()) && owner.swapIn(this, data, rdb, Objects.requireNonNull(place));
-    }
-
-    private boolean accepts(@Nullable ReplicationPoint point) {
-        boolean refused = owner.refuses(Objects.requireNonNull(place), point);
-        if (refused) {
-            channel().eventLoop().execute(this::refuseSnapshot);
-        }
-        return !refused;
-    }
-
-    private void refuseSnapshot() {
-        end(LinkEnd.Kind.FAULT, owner.refusal(), PeerRefusal.LATER_WRITES);
+        return owner.swapIn(this, data, rdb, Objects.requireNonNull(place));
     }
 
     @Override

@@ -72,10 +72,6 @@ final class PrimarySettings {
                 node.isEmpty() ? 1 : databases.intValue(), keepsData, committedOffset, codecs.replication());
     }
 
-    boolean clustered() {
-        return configuration.flag("cluster-enabled").value();
-    }
-
     String nodeId() {
         return nodeId.get();
     }
@@ -131,7 +127,7 @@ final class PrimarySettings {
      * in a cluster.
      */
     void follows(ReplicationState state) {
-        if (!clustered()) {
+        if (!configuration.flag("cluster-enabled").value()) {
             configuration.note("replicaof", state.isReplica() ? state.host() + ' ' + state.port() : "");
         }
     }

@@ -80,9 +80,6 @@ public final class Replication implements AutoCloseable {
     private volatile @Nullable HandOver handOver;
     private volatile boolean newcomerOnDisk;
     private volatile boolean ending;
-    /** Whether this replica has had no keys of its own, and has not got those of its primary yet. Only without cluster mode. */
-    @GuardedBy("this")
-    private boolean awaitsFirstSync;
     private volatile InSyncState inSync = InSyncState.NONE;
     private final PrimaryContact contact;
 
@@ -339,9 +336,6 @@ public final class Replication implements AutoCloseable {
         keyspace.lockAll();
         try {
             dataset.restore(point, isReplica());
-            if (keyspace.size() > 0) {
-                hasData();
-            }
         } finally {
             keyspace.unlockAll();
         }
@@ -394,37 +388,24 @@ public final class Replication implements AutoCloseable {
     // ---- roles ----
 
     /**
-     * Makes this node a replica of another node, or changes its primary, because an operator asks for that. The next sync may replace any
-     * data. Waits for running commands. The calling thread must hold the locks of all slots or none.
+     * Makes this node a replica of another node, or changes its primary. Waits for running commands. The calling thread must hold
+     * the locks of all slots or none.
      */
     public void follow(String host, int port) {
-        follow(host, port, null, null, true);
-    }
-
-    /** An operator has asked for the present primary again. If the link is down, the next sync may replace any data. */
-    public void releaseData() {
-        ReplicationClient current = following;
-        if (current != null) {
-            current.releaseData();
-        }
-    }
-
-    /** As {@link #follow(String, int)} at the start, but the replica keeps writes that the other node lacks: see {@link LastCopy}. */
-    void followAsConfigured(String host, int port) {
-        follow(host, port, null, null, false);
+        follow(host, port, null, null);
     }
 
     /** As {@link #follow(String, int)}, but accepts only the node with this ID, and no other node at the same address. */
     public void followNode(String nodeId, String host, int port) {
-        follow(host, port, nodeId, null, false);
+        follow(host, port, nodeId, null);
     }
 
     /** As {@link #follow(String, int)}, but first asks the other node, a replica of this node, to become the primary. */
     public void handOver(String host, int port, HandOver told) {
-        follow(host, port, null, told, true);
+        follow(host, port, null, told);
     }
 
-    private void follow(String host, int port, @Nullable String nodeId, @Nullable HandOver told, boolean byOperator) {
+    private void follow(String host, int port, @Nullable String nodeId, @Nullable HandOver told) {
         ReplicationClient current = following;
         if (current != null && current.isTo(host, port, nodeId) && told == null) {
             return;
@@ -432,7 +413,7 @@ public final class Replication implements AutoCloseable {
         Runnable afterwards;
         keyspace.lockAll();
         try {
-            afterwards = turnTo(host, port, nodeId, told, byOperator);
+            afterwards = turnTo(host, port, nodeId, told);
         } finally {
             keyspace.unlockAll();
         }
@@ -440,7 +421,7 @@ public final class Replication implements AutoCloseable {
     }
 
     /** Changes the primary while all locks are held. Returns the actions that must wait until the locks are released. */
-    private synchronized Runnable turnTo(String host, int port, @Nullable String nodeId, @Nullable HandOver told, boolean byOperator) {
+    private synchronized Runnable turnTo(String host, int port, @Nullable String nodeId, @Nullable HandOver told) {
         if (closed) {
             return () -> { };
         }
@@ -453,10 +434,8 @@ public final class Replication implements AutoCloseable {
             contact.begin(ids.randomName());
         }
         handOver = told;
-        awaitsFirstSync |= demoted && told == null && !settings.clustered() && keyspace.size() == 0;
-        LastCopy lastCopy = settings.clustered() ? null : new LastCopy(keyspace, history(), byOperator);
         ReplicationClient next = new ReplicationClient(
-                this, dataset, lastCopy, host, port, nodeId, told != null, contact.session(), connector, executor, settings, log);
+                this, dataset, host, port, nodeId, told != null, contact.session(), connector, executor, settings, log);
         following = next;
         state = new ReplicationState(host, port, LinkPhase.CONNECT);
         settings.follows(state);
@@ -523,7 +502,6 @@ public final class Replication implements AutoCloseable {
                 turnAway();
                 following = null;
                 handOver = null;
-                awaitsFirstSync = false;
                 state = ReplicationState.LEADING;
                 settings.follows(state);
                 dataset.promoted(epoch);
@@ -575,12 +553,6 @@ public final class Replication implements AutoCloseable {
     private synchronized void refresh() {
         condition.restrictions().set(Restriction.READ_ONLY, isReplica() && settings.readOnly());
         condition.restrictions().set(Restriction.STALE, isReplica() && !state.connected() && !settings.servesStale());
-        condition.restrictions().set(Restriction.UNSYNCED, awaitsFirstSync);
-    }
-
-    private synchronized void hasData() {
-        awaitsFirstSync = false;
-        refresh();
     }
 
     private void noteDown() {
@@ -603,7 +575,6 @@ public final class Replication implements AutoCloseable {
         state = state.at(phase);
         if (phase == LinkPhase.CONNECTED) {
             contact.up();
-            awaitsFirstSync = false;
         }
         refresh();
         if (phase == LinkPhase.SYNC || phase == LinkPhase.CONNECTED) {
@@ -619,7 +590,6 @@ public final class Replication implements AutoCloseable {
     synchronized void loaded(ReplicationClient by, long silentMs) {
         if (isOfThisSession(by)) {
             contact.loaded(silentMs);
-            hasData();
         }
     }
 

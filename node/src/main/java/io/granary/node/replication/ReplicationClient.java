@@ -1,12 +1,10 @@
 package io.granary.node.replication;
 
 import io.granary.node.log.NodeLog;
-import io.granary.node.network.PeerRefusal;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
-import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -21,9 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a lost link, the first retry follows at once, the next after a tenth of a second, and so on with exponential backoff up to a
  * second. Some errors persist, such as a corrupt snapshot or an unknown command in the stream. The backoff then starts at a quarter of a
- * second, because a full sync is expensive for the primary. If the stream fails again after each full sync, or this node refuses each
- * snapshot ({@link LastCopy}), it grows to an hour. The applied data is kept in any case, unless {@code repl-diskless-load} requires its
- * deletion for a snapshot that is known to be complete.
+ * second, because a full sync is expensive for the primary. If the stream fails again after each full sync, it grows to an hour. The
+ * applied data is kept in any case, unless {@code repl-diskless-load} requires its deletion for a snapshot that is known to be complete.
  */
 final class ReplicationClient {
 
@@ -39,7 +36,6 @@ final class ReplicationClient {
 
     private final Replication replication;
     private final Dataset dataset;
-    private final @Nullable LastCopy lastCopy;
     private final String host;
     private final int port;
     private final @Nullable String nodeId;
@@ -69,18 +65,15 @@ final class ReplicationClient {
     private boolean loggedNoCachedPrimary;
 
     /**
-     * @param lastCopy null in a cluster
      * @param nodeId the node ID of the primary, or null
      * @param takesOver whether the other node is asked to become the primary first
      * @param session a random ID, which stays the same while this process follows the same primary
      */
     ReplicationClient(
-            Replication replication, Dataset dataset, @Nullable LastCopy lastCopy, String host, int port, @Nullable String nodeId,
-            boolean takesOver, String session, PrimaryConnector connector, ScheduledExecutorService executor, PrimarySettings settings,
-            NodeLog log) {
+            Replication replication, Dataset dataset, String host, int port, @Nullable String nodeId, boolean takesOver,
+            String session, PrimaryConnector connector, ScheduledExecutorService executor, PrimarySettings settings, NodeLog log) {
         this.replication = replication;
         this.dataset = dataset;
-        this.lastCopy = lastCopy;
         this.host = host;
         this.port = port;
         this.nodeId = nodeId;
@@ -158,14 +151,6 @@ final class ReplicationClient {
             faults = 0;
             failedStreams = 0;
             scheduleAttempt(0);
-        }
-    }
-
-    /** An operator has asked again for this primary, so the next sync may replace any data. Has no effect while the link is up. */
-    synchronized void releaseData() {
-        if (lastCopy != null && !up) {
-            lastCopy.release();
-            retry();
         }
     }
 
@@ -267,7 +252,7 @@ final class ReplicationClient {
                 needsFullSync |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || replication.isFull()));
                 faultOffset = offset;
                 long backoffMs = Math.min(ERROR_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(faults++, 10));
-                if (!wasUp && end.refusal() != PeerRefusal.LATER_WRITES) {
+                if (!wasUp) {
                     yield backoffMs;
                 }
                 failedStreams = upMs > STREAM_RETRY_MS_MAX ? 0 : failedStreams;
@@ -314,7 +299,6 @@ final class ReplicationClient {
                 upSinceNanos = replication.clock().nanos();
                 lastEnd = null;
                 loggedNoCachedPrimary = false;
-                noteSync();
             }
         }
         replication.reached(this, phase);
@@ -365,31 +349,8 @@ final class ReplicationClient {
         synchronized (this) {
             needsFullSync = false;
             faultOffset = -1;
-            noteSync();
         }
         replication.loaded(this, by.silentMs());
-    }
-
-    private void noteSync() {
-        if (lastCopy != null) {
-            lastCopy.synced();
-        }
-    }
-
-    /** Whether this node has refused an earlier snapshot of that history. */
-    boolean hasRefused(Handshake.Step.FullSync position) {
-        return lastCopy != null && lastCopy.hasRefused(position);
-    }
-
-    /** Whether this node keeps its data, because a snapshot lacks some of its writes. Called by the loading thread. */
-    boolean refuses(Handshake.Step.FullSync position, @Nullable ReplicationPoint point) {
-        return lastCopy != null && lastCopy.refuses(position, point);
-    }
-
-    /** The reason for such a refusal, with both ways out. */
-    String refusal() {
-        return "the primary lacks writes that this replica has. Send the replica REPLICAOF NO ONE to keep them, or REPLICAOF " + host + " "
-                + port + " to discard them";
     }
 
     /** Called when more of the replication log is on disk. Thread-safe. */

@@ -26,15 +26,7 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
      *
      * @param end the first offset that the ID does not cover
      */
-    public record Former(String id, long end) {
-
-        /** The end of a history that was replaced, and not continued: see {@link ReplicationIds#replacing}. */
-        static final long REPLACED = 0;
-
-        private String text() {
-            return id + "=" + end;
-        }
-    }
+    public record Former(String id, long end) {}
 
     /** A new history. */
     public static ReplicationIds of(String id) {
@@ -62,7 +54,7 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
      * better.
      */
     public String ancestors() {
-        return Stream.concat(former.stream().map(Former::text), Stream.of(inherited.split(",")))
+        return Stream.concat(former.stream().map(each -> each.id() + "=" + each.end()), Stream.of(inherited.split(",")))
                 .filter(each -> !each.isEmpty()).limit(ANCESTORS_MAX).collect(Collectors.joining(","));
     }
 
@@ -90,29 +82,9 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
 
     /** Whether this history has all of history {@code other} before {@code next}, also if only a snapshot has named that ID. */
     public boolean includes(String other, long next) {
-        return continues(other, next) || inheritedIds().anyMatch(each -> each.id().equals(other) && next <= each.end());
-    }
-
-    private Stream<Former> inheritedIds() {
-        return Stream.of(inherited.split(",")).filter(each -> !each.isEmpty()).map(each -> each.split("="))
-                .map(pair -> new Former(pair[0], Long.parseLong(pair[1])));
-    }
-
-    /** The current ID up to an offset and the {@link #ancestors}, latest first. */
-    List<Former> lineage(long offset) {
-        return Stream.concat(Stream.concat(Stream.of(new Former(id, offset + 1)), former.stream()), inheritedIds()).toList();
-    }
-
-    /** This history, which has taken the place of another one without losing a write that anybody wants. They share no offset. */
-    ReplicationIds replacing(String other) {
-        return inheriting(Stream.concat(inheritedIds().limit(FORMER_MAX - 1), Stream.of(new Former(other, Former.REPLACED)))
-                .map(Former::text).collect(Collectors.joining(",")));
-    }
-
-    /** A new history that is {@link #replacing} this one, and has all its data. */
-    ReplicationIds replacedBy(String newId) {
-        return of(newId).inheriting(Stream.concat(Stream.of(new Former(id, Former.REPLACED).text()), Stream.of(ancestors().split(",")))
-                .filter(each -> !each.isEmpty()).limit(ANCESTORS_MAX).collect(Collectors.joining(",")));
+        String named = other + "=";
+        return continues(other, next) || Stream.of(inherited.split(",")).filter(each -> each.startsWith(named))
+                .anyMatch(each -> next <= Long.parseLong(each.substring(named.length())));
     }
 
     /** The IDs that this history has had after a former one, latest first; empty if it does not know that ID as a former one. */

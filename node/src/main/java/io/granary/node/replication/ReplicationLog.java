@@ -189,7 +189,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** Starts to record changes. Begins a history with a new ID if there is none. The next change selects its database again. */
     public void activate(String newId) {
         if (!hasHistory()) {
-            name(ReplicationIds.of(newId).inheriting(clustered ? "" : ids.inherited()));
+            name(ReplicationIds.of(newId));
             begin(offset);
         }
         write(true);
@@ -200,29 +200,15 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
      * changes too.
      */
     public void giveUp(String newId) {
-        end(ReplicationIds.of(newId));
+        free(newId);
         onDropped.run();
     }
 
     /** As {@link #giveUp}, but the data stay. So clients still get the replies to their writes. */
     public void free(String newId) {
-        end(withSameData(newId));
-    }
-
-    private void end(ReplicationIds next) {
         write(false);
         drop();
-        name(next);
-    }
-
-    /** Without cluster mode, the new IDs name the present history, so that its replicas accept a full sync: see {@link LastCopy}. */
-    private ReplicationIds withSameData(String newId) {
-        return clustered || !hasHistory() ? ReplicationIds.of(newId) : ids.replacedBy(newId);
-    }
-
-    /** The IDs after a full sync. Without cluster mode, the replicas of this node follow its decision to give up the present history. */
-    ReplicationIds afterFullSync(ReplicationIds received) {
-        return clustered || !hasHistory() || received.includes(ids.id(), offset + 1) ? received : received.replacing(ids.id());
+        name(ReplicationIds.of(newId));
     }
 
     /** Begins a copy of another node's history after {@code offset}. This node has the data of that moment. */
@@ -267,7 +253,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     /** Gives the history a new ID and drops the old one, so that no replica can continue from it. */
     public void renameAlone(String newId) {
-        name(withSameData(newId));
+        name(ReplicationIds.of(newId));
     }
 
     /** Continues the history as a primary, under a new ID. Replicas of the old one may continue here. */

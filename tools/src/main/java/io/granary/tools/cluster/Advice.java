@@ -142,14 +142,7 @@ final class Advice {
 
     private Optional<Remedy> ifForgotten(NodeReport replica) {
         return replica.problems().stream().noneMatch(own -> own.is(ProblemCode.REPLICA_LINK) && own.number("forgotten", 0) == 1)
-                ? Optional.empty() : survey.find(replica.self().primaryId())
-                        .map(primary -> Remedy.own(survey.isCluster() ? forgotten(replica, primary) : lastCopy(replica, primary)));
-    }
-
-    /** Both ways out if a replica without cluster mode refuses a primary that has lost writes. */
-    private String lastCopy(NodeReport replica, NodeReport primary) {
-        return "To keep the data of the replica, run " + only(replica, "REPLICAOF NO ONE") + ", and point the applications at it. "
-                + "To discard them, run " + only(replica, "REPLICAOF " + primary.address().host() + " " + primary.address().port());
+                ? Optional.empty() : survey.find(replica.self().primaryId()).map(primary -> Remedy.own(forgotten(replica, primary)));
     }
 
     /** Both ways out if a primary refuses a replica with later writes. The calls begin at the replica, which surely knows both nodes. */

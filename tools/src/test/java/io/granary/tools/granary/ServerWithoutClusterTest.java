@@ -16,7 +16,6 @@ import io.granary.node.process.Shutdown;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.dashboard.PageClient;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +50,7 @@ class ServerWithoutClusterTest {
 
     private void run(int at, String... directives) throws Exception {
         Path data = folder.resolve(Integer.toString(at));
-        Files.createDirectories(data);
+        assertThat(data.toFile().mkdir()).isTrue();
         List<String> words = new ArrayList<>(List.of("--port", Integer.toString(at), "--bind", "127.0.0.1", "--dir", data.toString(),
                 "--io-threads", "1", "--save", "", "--repl-diskless-sync-delay", "0"));
         words.addAll(List.of(directives));
@@ -93,20 +92,6 @@ class ServerWithoutClusterTest {
                 .contains("primary " + address() + " does not answer");
         Run.following(advice);
         assertThat(Run.expecting(0, "status", replica()).out()).contains("The server is ok");
-    }
-
-    @Test
-    void statusNamesBothWaysOutIfThePrimaryHasLostItsData() throws Exception {
-        ask(port, "SET", "key", "value");
-        await().until(() -> ask(port + 1, "DBSIZE").equals("1"));
-        nodes.removeFirst().stop();
-        run(port);
-        await().until(() -> ask(port + 1, "INFO", "replication").contains("the primary lacks writes"));
-
-        assertThat(Run.of("status", replica()).out().replaceAll("\\s+", " ")).contains(
-                "REPLICAOF NO ONE --only-node " + replica(), "REPLICAOF 127.0.0.1 " + port + " --only-node " + replica());
-        Run.expecting(0, "call", replica(), "REPLICAOF", "127.0.0.1", Integer.toString(port), "--only-node", replica());
-        await().until(() -> ask(port + 1, "DBSIZE").equals("0"));
     }
 
     @Test

@@ -62,7 +62,7 @@ public final class LinkFile implements AutoCloseable {
     }
 
     private boolean isEnabled() {
-        return configuration.writesDataFiles();
+        return configuration.flag("appendonly").value() || !configuration.text("save").isEmpty();
     }
 
     private void start(Runnable work) {

@@ -9,9 +9,8 @@ import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 import io.granary.node.client.ClientText;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
-import io.granary.node.network.PeerRefusal;
-import io.granary.node.replication.ReplicaMetrics;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.ReplicationState;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -80,19 +79,14 @@ public final class RoleCommands {
         }
         String host = call.request().toText(1);
         int port = port(call, 2);
-        ReplicaMetrics link = ReplicaMetrics.of(replication);
-        boolean same = replication.state().follows(host, port);
-        if (same) {
-            replication.releaseData();
-        } else {
-            replication.follow(host, port);
-        }
-        if (same && link != null && link.refusal() != PeerRefusal.LATER_WRITES) {
+        ReplicationState state = replication.state();
+        if (state.follows(host, port)) {
             log.notice("REPLICAOF would result into synchronization with the master we are already connected with."
                     + " No operation performed.");
             call.reply().status("OK Already connected to specified master");
             return;
         }
+        replication.follow(host, port);
         log.notice("REPLICAOF " + host + ":" + port + " enabled (user request from '" + ClientText.of(call.session())
                 + "')");
         call.reply().ok();
