@@ -139,7 +139,9 @@ public final class Reelection {
         voters.clear();
         long electionEpoch = state.beginNextEpoch();
         epoch = electionEpoch;
-        Runnable ownVote = () -> voters.put(state.myself, state.myself.configEpoch());
+        // The voters may know a successor that this primary does not. They cannot have elected one if they need its vote for a majority.
+        boolean mayBeReplaced = unresolved.isStillReportedContested() && state.voters.isMajority(node -> node != state.myself);
+        Runnable ownVote = () -> voters.put(state.myself, mayBeReplaced ? UnresolvedElections.NO_OWNER : state.myself.configEpoch());
         if (!state.voters.names(state.myself)) {
             // A slot owner votes for itself unconditionally. That vote is on disk before any request is sent.
             ownVote.run();
@@ -165,7 +167,7 @@ public final class Reelection {
 
     private void win() {
         Node me = state.myself;
-        if (UnresolvedElections.isContested(me, me.configEpoch())) {
+        if (UnresolvedElections.isContested(me, me.configEpoch()) || unresolved.isStillReportedContested()) {
             state.out.add(new Output.Reelected(epoch));
             state.failover.wonTerm = epoch;
         }

@@ -37,6 +37,12 @@ final class ReelectionTest {
         replica.stop();
         hood.heal();
         replica.start();
+        hood.separate(primary, otherVoter);
+        hood.pass(5000);
+        assertTrue(primary.logged("starting a re-election"), primary.log::toString);
+        assertTrue(primary.view.myself().configEpoch() < epoch, "its own vote does not count, because it may have been replaced");
+
+        hood.heal();
         hood.pass(5000);
 
         assertTrue(primary.view.myself().isPrimary());
