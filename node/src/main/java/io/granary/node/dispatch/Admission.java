@@ -476,8 +476,13 @@ final class Admission {
         boolean restores = reversed && command.is(CommandFlag.ASKING);
         Route route = reversed ? Router.routeReversed(view, slot, terms, restores, keys) : Router.route(view, slot, terms, keys);
         boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && !restores
-                && view.migratingTo(slot) != null;
+                && view.migratingTo(slot) != null && !(reversed && terms.asking() && setsAttribute(command));
         return changesLeftKeys && condition.keyMoves().isInterrupted(slot) ? new Route.Interrupted() : route;
+    }
+
+    /** MIGRATE sends these commands after it has restored a key. They change no value. */
+    private static boolean setsAttribute(Command<?> command) {
+        return command.fullName().equals("bless|set") || command.fullName().equals("limit");
     }
 
     /** Queues the command of a unit for EXEC. Returns false if the transaction would become too long. */

@@ -66,6 +66,14 @@ class ReversedKeyMoveTest {
     }
 
     @Simulated
+    void theTargetTakesTheSlotBeforeAProtectedKey() throws IOException {
+        start("no");
+        assertThat(p1.ask("BLESS", "SET", LEFT, "NO-EVICT")).isEqualTo("1");
+        fix(p2, p1, LEFT);
+        assertThat(p2.ask("BLESS", "CLEAR", LEFT, "NO-EVICT")).isEqualTo("1");
+    }
+
+    @Simulated
     void theSourceGetsItsKeysBackWithAWriteQuorum() throws IOException {
         start("majority");
         fix(p1, p2, MOVED);
