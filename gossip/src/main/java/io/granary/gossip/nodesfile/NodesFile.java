@@ -150,9 +150,10 @@ public record NodesFile(
             return warning != null;
         }
 
-        /** The same file, if the driver knows that it lacks no synced save. */
+        /** The same file, if the driver has found no mark of a synced save that it lacks. Release 0.7 sets no such mark. */
         public Loaded asCurrent() {
-            return new Loaded(file, null, skipped);
+            StoredRecords records = file.records();
+            return records == null || records.strictMark() ? new Loaded(file, null, skipped) : this;
         }
     }
 
