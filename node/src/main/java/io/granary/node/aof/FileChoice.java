@@ -69,9 +69,22 @@ final class FileChoice {
         } catch (DataLock.InUseException refusal) {
             throw new StartFailure(DiskReason.of(refusal));
         } catch (IOException reason) {
+            if (!settings.enabled() && !settings.keepsNoFiles() && isAofKnownToBeNewer()) {
+                throw new StartFailure(aofPath() + " has the newest data, but cannot be read: " + DiskReason.of(reason),
+                        "Repair it, or move it out of the directory to start without its data.");
+            }
             // if the selected file is the damaged one, its load fails
             log.warning(rdb.file() + " and " + aofPath() + " cannot be compared, so 'appendonly' decides: " + DiskReason.of(reason));
             return settings.enabled() && folder.isStored();
+        }
+    }
+
+    private boolean isAofKnownToBeNewer() {
+        try {
+            return folder.isStored() && Superseded.NOTHING.equals(order.ofPresentRdb());
+        } catch (IOException _) {
+            // the caller reports that the files cannot be compared
+            return false;
         }
     }
 

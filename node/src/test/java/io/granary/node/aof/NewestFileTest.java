@@ -187,6 +187,14 @@ class NewestFileTest {
     }
 
     @Test
+    void aNewerAppendOnlyFileWithADamagedManifestStopsTheStartAlthoughItIsOff() throws IOException {
+        run("no", "SET k 1", "SAVE", "CONFIG SET appendonly yes", "INCR k");
+        Files.writeString(folder.resolve("appendonlydir/appendonly.aof.manifest"), "damaged\n");
+
+        assertThatThrownBy(() -> loaded("no")).hasStackTraceContaining("has the newest data, but cannot be read");
+    }
+
+    @Test
     void aDamagedAppendOnlyFileDoesNotStopANodeWithoutFiles() throws IOException {
         run("yes", "SET k 1");
         Files.writeString(folder.resolve("appendonlydir/appendonly.aof.1.incr.aof"), "damaged\r\n");
