@@ -49,8 +49,8 @@ final class Candidacy {
 
     private long requestedMs;
 
-    /** Whether another candidate has requested votes in the same epoch. */
-    private boolean splitVote;
+    /** The other candidates that have requested votes in the same epoch. */
+    private final Set<Node> competitors = new HashSet<>();
 
     private int supersededTimeoutMs;
     private long backoffMs = INITIAL_BACKOFF_MS;
@@ -113,13 +113,20 @@ final class Candidacy {
 
     /** The requests wait for a save. They are dropped if another candidate appears in this epoch meanwhile, to avoid a split vote. */
     private void requestVotes(Collection<Node> nodes) {
-        votes.request(nodes, messages.voteRequest(mode, slots), () -> !ended && !splitVote,
+        votes.request(nodes, messages.voteRequest(mode, slots), () -> !ended && competitors.isEmpty(),
                 () -> voters.put(state.myself, UnresolvedElections.NO_OWNER));
     }
 
     /** Handles the vote request of another candidate. Each voter has only one vote per epoch. */
-    void onCompetingRequest(BusHeader request) {
-        splitVote |= hasRequestedVotes() && request.currentEpoch() == epoch;
+    void onCompetingRequest(Node competitor, BusHeader request) {
+        if (hasRequestedVotes() && request.currentEpoch() == epoch) {
+            competitors.add(competitor);
+        }
+    }
+
+    /** Whether the candidate of another shard has won this epoch. */
+    boolean isLostToOtherShard() {
+        return competitors.stream().anyMatch(each -> each.configEpoch() == epoch && !each.shard().equals(primary.shard()));
     }
 
     /** Records a vote. Returns whether it belongs to this election. */
@@ -149,7 +156,7 @@ final class Candidacy {
     }
 
     boolean isSuperseded() {
-        return splitVote || state.currentEpoch() > epoch;
+        return !competitors.isEmpty() || state.currentEpoch() > epoch;
     }
 
     boolean hasExpired() {

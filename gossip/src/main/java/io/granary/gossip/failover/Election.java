@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>RETRIES. A voter may not know of the failure yet, may be unreachable, or may be bound by a pledge to the old primary. The replica
  * repeats its request to such voters in the same epoch, with exponential backoff. Once another candidate requests votes in the same epoch
  * or a higher one, no more votes can be expected. The election then restarts after a random delay, so that two candidates do not supersede
- * each other forever.
+ * each other forever. It needs no such delay once the candidate of another shard has won its epoch.
  *
  * <p>DURABILITY. With {@code cluster-write-quorum majority}, no acknowledged write is lost: see {@link CompletenessCheck}.
  *
@@ -117,7 +117,7 @@ public final class Election {
             schedule.onVoteRequest(competitor.primary, request.currentEpoch());
         }
         if (candidacy != null) {
-            candidacy.onCompetingRequest(request);
+            candidacy.onCompetingRequest(competitor, request);
         }
     }
 
@@ -160,6 +160,8 @@ public final class Election {
         if (candidacy != null && candidacy.hasRequestedVotes() && candidacy.isStale()) {
             state.notice("Restarting the election: my master has new slots or a new config epoch");
             begin(primary);
+        } else if (candidacy != null && !candidacy.isManual() && candidacy.isLostToOtherShard()) {
+            end();
         }
         // This replica counts another vote of its primary only after it has briefly stopped campaigning, which resolves the contest. A
         // forced failover does not need that vote.
