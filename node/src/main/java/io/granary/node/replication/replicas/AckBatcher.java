@@ -66,11 +66,16 @@ final class AckBatcher {
         this.timer = timer;
     }
 
-    /** Sets whether this node is a primary with a write quorum. The offsets of an earlier time as primary mean nothing. */
+    /**
+     * Sets whether this node is a primary with a write quorum, and a replica can answer. Without one the log must not grow: a restarted
+     * primary that is demoted continues with a partial sync only from the end of its files.
+     */
     synchronized void active(boolean on) {
         active = on;
-        lastEnd = 0;
-        timedEnd = 0;
+        if (!on) {
+            lastEnd = 0;
+            timedEnd = 0;
+        }
     }
 
     /** Called when replies may have started to wait for the end of the log. From any thread that holds no lock. */

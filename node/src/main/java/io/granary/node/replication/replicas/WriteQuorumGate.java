@@ -252,7 +252,6 @@ public final class WriteQuorumGate implements QuorumContext {
                 stuck = false;
                 holding = false;
                 active = true;
-                ackBatcher.active(true);
                 gate.get().onWaitingForReplicas(ackBatcher::waiting);
             }
             InSyncState state = inSync.get();
@@ -268,6 +267,7 @@ public final class WriteQuorumGate implements QuorumContext {
             }
             confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
                     "Continuing without the unresponsive replica " + replica + " until it is in sync again"));
+            ackBatcher.active(Arrays.stream(replicas.get()).anyMatch(ReplicaLink::isOnline));
             ackBatcher.check();
             checkProgress();
             shortfall = shortfall(now);
