@@ -66,15 +66,15 @@ class ClientsOfOldSiteTest extends TwoSites {
             assertThat(replica.host().pause()).isTrue();
             writer.request("INCR", "count");
             assertThat(writer.isSilent(100)).isTrue();
-            writer.request("INCR", "count");
+            assertThat(writer.request("INCR", "count").isSilent(100)).isTrue();
             String pair = InfoText.parse(eu.ask(owner, "INFO", "following")).text("site_pair");
             // closes the site as a switch does, which would wait for the replica
             assertThat(eu.ask(owner, "CLUSTER", "FOLLOW", "EPOCH", pair, 1)).isEqualTo("OK");
-            Pause.ms(100);
+            assertThat(writer.request("INCR", "count").isSilent(100)).isTrue();
             replica.host().resume();
-            assertThat(writer.rest()).isEqualTo(":2\r\n");
+            assertThat(writer.rest()).isEqualTo(":2\r\n:3\r\n");
         }
-        assertThat(eu.askStandalone(owner, "GET", "count")).isEqualTo("2");
+        assertThat(eu.askStandalone(owner, "GET", "count")).isEqualTo("3");
     }
 
     /** A connection that is closed at once answers further requests with a reset, which discards the replies that wait at the client. */
