@@ -54,6 +54,8 @@ class AbandonedImportTest {
             Simulation.awaitLogged("Claiming slots", index);
             assertThat(cluster.p2.accepts("CLIENT", "PAUSE", "3000", "WRITE")).isTrue();
             cluster.await("the slot has moved", () -> !cluster.p1.view().isMine(DurableCluster.SLOT));
+            // a restarted primary would wait for a replica that is ahead of its file, and this one may not take over
+            cluster.await("the file has the log", () -> cluster.p2.ask("INFO", "persistence").contains("aof_buffer_length:0"));
             cluster.p2.kill(false);
             cluster.p2.start();
 
