@@ -33,7 +33,7 @@ final class LogWriter implements AutoCloseable {
 
     /**
      * Unless each write is synced, the thread pauses for so long after a write. Otherwise each round of a primary would wake it on the
-     * replica. Whoever waits for the file ends the pause.
+     * replica. An event loop whose clients wait for the file ends the pause.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
