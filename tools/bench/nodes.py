@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 
-from processes import accepts, fully_built, listens, version
+from processes import accepts, as_in_valkey, fully_built, listens, version
 
 BIN = pathlib.Path(__file__).resolve().parents[2] / "bin"
 SLOTS = 16384
@@ -35,7 +35,7 @@ class Node:
         self.stack = stack
         self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="granary-bench.")))
         self.command = [*(["taskset", "-c", cores] if cores else []), fully_built(program), "--port", str(port), "--bind", "127.0.0.1",
-                        "--save", "", "--dir", self.folder, *directives]
+                        "--save", "", "--dir", self.folder, *as_in_valkey(program), *directives]
         self.start()
 
     def start(self):
@@ -132,6 +132,24 @@ def replicated(stack, program, first_port, directives):
     primary.await_rehearsal()
     replica.await_rehearsal()
     return primary, replica
+
+
+def set_promise(nodes, is_on):
+    """Turns strong consistency on or off in one shard, whose primary is the first node. The steps are those of granary promise."""
+    def step(word):
+        nodes[0].ask("CLUSTER PROMISE", word)
+        wait_until(lambda: all(node.info("promise")["promise"] == word for node in nodes), f"all nodes have the promise {word}", pause=0.01)
+
+    if nodes[0].info("promise")["promise"] == ("on" if is_on else "off"):
+        return
+    if is_on:
+        step("preparing")
+        wait_until(lambda: has_quorum(nodes[0]), "the replica is in the write quorum", pause=0.01)
+    step("on" if is_on else "off")
+
+
+def has_quorum(primary):
+    return primary.info("replication")["write_quorum_replicas"] == "1"
 
 
 def programs(peer):

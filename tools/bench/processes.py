@@ -61,11 +61,20 @@ def version(program):
     return f"{pathlib.Path(program).name} {re.search(r' v=([0-9.]+)', printed)[1]}"
 
 
+def is_granary(program):
+    return pathlib.Path(program).name == "granary-server"
+
+
+def as_in_valkey(program):
+    """The arguments that give any server Valkey's defaults for durability and replication. Later arguments override them."""
+    return ["--appendonly", "no", "--appendfsync", "everysec", *["--cluster-promise", "off", "--cluster-shared", ""] * is_granary(program)]
+
+
 @functools.cache
 def fully_built(program):
     """Returns the program. Refuses a checkout of Granary without the runtime and the AOT cache that servers have."""
     home = pathlib.Path(program).resolve().parent.parent
-    if pathlib.Path(program).name == "granary-server" and (home / "pom.xml").exists():
+    if is_granary(program) and (home / "pom.xml").exists():
         version(program)  # after a change of the sources, the launcher replaces the build
         if not all((home / "target/dist" / part).exists() for part in ("runtime", "lib/granary-server.aot")):
             raise SystemExit(f"{home} lacks the full build. Run ./mvnw package -Pfull -Dmaven.test.skip=true there")

@@ -4,7 +4,7 @@ import json
 import os
 
 from load import relay
-from nodes import SLOTS, Node, wait_until
+from nodes import SLOTS, Node, set_promise, wait_until
 from processes import spending, thread_times
 from workloads import SCRIPTS
 
@@ -60,6 +60,11 @@ class Shard:
             for node in nodes or self.nodes:
                 stack.callback(node.ask, "CONFIG SET", name, json.dumps(node.ask("CONFIG GET", name)[1]))
                 node.ask("CONFIG SET", name, json.dumps(str(value)))
+
+    def switch_promise(self, stack, is_on):
+        """Turns strong consistency on or off until the stack ends."""
+        set_promise(self.nodes, is_on)
+        stack.push(lambda failure, *_: None if failure else set_promise(self.nodes, not is_on))
 
     def open_port(self, stack, directive, offset):
         self.configure(stack, {directive: self.primary.port + offset}, [self.primary])

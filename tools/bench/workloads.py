@@ -27,6 +27,7 @@ class Row:
     greeting: str = ""      # what each client sends after its login
     directives: dict = dataclasses.field(default_factory=dict)
     of_granary: dict = dataclasses.field(default_factory=dict)      # directives that only Granary gets
+    promise: bool = False       # Granary has strong consistency
     at_replica: bool = False    # the clients read from the replica
     standalone: bool = False    # Granary's clients use the standalone port
     scraped: bool = False       # the metrics are fetched in each turn
@@ -72,7 +73,6 @@ OTHERS = ["EXISTS app:key:KEY", "TTL app:key:KEY", "GETEX app:key:KEY EX 600", f
           "ZREM app:ranking member:KEY", "RPUSH app:recent:KEY STEP ; LTRIM app:recent:KEY -10 -1", "LRANGE app:recent:KEY 0 -1",
           "INCRBYFLOAT app:sum:KEY 0.5", "PUBLISH news STEP", "TIME"]
 CACHE = [*[GET] * 20, *(f"SET app:key:KEY {'v' * size} EX 600" for size in [50] * 5 + [300] * 3 + [2000, 4000])]
-PROMISE = {"cluster-write-quorum": "majority", "cluster-linearizable-reads": "yes", "cluster-replica-exclusion": "yes"}
 
 RATE_LIMIT = script("local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n")
 RECODE = script("local job = cjson.decode(ARGV[1]) job.tries = job.tries + 1 return redis.call('SET', KEYS[1], cjson.encode(job))")
@@ -255,8 +255,8 @@ TABLES = {
         common("metrics, scraped in each turn", scraped=True),
         common("Granary: standalone port", standalone=True),
         common("Granary: a memory group", of_granary={"memory-group": "cache pattern app:key:* limit 500mb policy allkeys-lru"}),
-        common("Granary: strong consistency", of_granary=PROMISE, warms_alone=True),
-        common("Granary: strong consistency; Valkey: WAIT", of_granary=PROMISE, waits=True),
+        common("Granary: strong consistency", promise=True, warms_alone=True),
+        common("Granary: strong consistency; Valkey: WAIT", promise=True, waits=True),
     ],
 }
 

@@ -26,8 +26,6 @@ public final class FailoverBench implements Callable<Integer> {
 
     private static final int NODES = 6;
     private static final int REHEARSAL_SECONDS = 180;
-    private static final String[] PROMISE = {
-        "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-replica-exclusion", "yes"};
 
     private enum Trial { KILLED, CUT, PLANNED, SENTINEL_KILLED, SENTINEL_CUT, JOBS }
 
@@ -57,10 +55,14 @@ public final class FailoverBench implements Callable<Integer> {
     }
 
     /** A column of the table. */
-    private record Column(Program program, boolean granary, List<String> directives, Map<Row, List<Double>> figures) {
+    private record Column(Program program, boolean granary, boolean promise, Map<Row, List<Double>> figures) {
 
-        Column(Program program, boolean granary, String... directives) {
-            this(program, granary, List.of(directives), new EnumMap<>(Row.class));
+        Column(Program program, boolean granary, boolean promise) {
+            this(program, granary, promise, new EnumMap<>(Row.class));
+        }
+
+        List<String> directives() {
+            return granary ? List.of("--cluster-promise", promise ? "on" : "off") : List.of();
         }
 
         void note(Row row, double figure) {
@@ -99,7 +101,7 @@ public final class FailoverBench implements Callable<Integer> {
     public Integer call() throws IOException {
         Program granary = Program.granary(Path.of(System.getProperty("granary.dist"), "bin", "granary-server"));
         Program other = new Program(Path.of(peer).getFileName().toString(), List.of(peer));
-        List<Column> columns = List.of(new Column(other, false), new Column(granary, true), new Column(granary, true, PROMISE));
+        List<Column> columns = List.of(new Column(other, false, false), new Column(granary, true, false), new Column(granary, true, true));
         for (Column column : columns) {
             Path folder = Files.createTempDirectory("granary-failover");
             try {
@@ -169,7 +171,7 @@ public final class FailoverBench implements Callable<Integer> {
                 new Rows(ShardEvent.KILL, Row.KILL_LOST, Row.KILL_REPEATED),
                 new Rows(ShardEvent.KILL_AHEAD_OF_OTHERS, Row.LAG_LOST, Row.LAG_REPEATED));
         try (WatchedServer server = new WatchedServer(port, folder, timeoutMs, false); JobOracle oracle = new JobOracle(server)) {
-            start(server, column, column.directives().isEmpty() ? List.of() : JobOracle.DIRECTIVES);
+            start(server, column, column.promise() ? JobOracle.DIRECTIVES : column.directives());
             oracle.start(folder, JobFramework.SIDEKIQ);
             for (int i = 0; i < rounds; i++) {
                 for (Rows rows : table) {
