@@ -156,6 +156,17 @@ public record BusHeader(
         return (messageFlags & messageFlag) != 0;
     }
 
+    public ReplicationMode replicationMode() {
+        if (stamp == null) {
+            return ReplicationMode.FOREIGN;
+        }
+        if (has(HAS_PROMISE)) {
+            return ReplicationMode.SYNCHRONOUS;
+        }
+        // the release that extends pledges has also changed the default
+        return has(EXTENDS_PLEDGES) ? ReplicationMode.ASYNCHRONOUS : ReplicationMode.ASYNCHRONOUS_BY_DEFAULT;
+    }
+
     public boolean isPrimary() {
         return primary == null;
     }

@@ -38,7 +38,8 @@ public record NodeView(
         long offset,
         ClientAddress clientAddress,
         int priority,
-        int roundTripMs) {
+        int roundTripMs,
+        ReplicationMode replicationMode) {
 
     /** A nearby node with the default priority. */
     public NodeView(
@@ -46,7 +47,7 @@ public record NodeView(
             Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
             long offset, ClientAddress clientAddress) {
         this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
-                linked, offset, clientAddress, ReplicaPriority.DEFAULT, 0);
+                linked, offset, clientAddress, ReplicaPriority.DEFAULT, 0, ReplicationMode.UNKNOWN);
     }
 
     /** A node whose clients use the same address as other nodes. */

@@ -10,7 +10,7 @@ package io.granary.gossip;
  *     primary that has none
  * @param allowMigration cluster-allow-replica-migration
  * @param pingPeriodMs repl-ping-replica-period in milliseconds: a healthy primary may be silent to its replica for this time
- * @param writeQuorum cluster-write-quorum: whether a replica may lead only if it has all acknowledged writes
+ * @param writeQuorum cluster-promise: whether a replica may lead only if it has all acknowledged writes
  * @param preferredZone cluster-preferred-zone: where primaries should run; empty for no preference
  * @param priority replica-priority: see {@link ReplicaPriority}
  * @param validityChosen whether the operator has set {@code validityFactor}

@@ -34,11 +34,6 @@ public final class FakeReplicas implements QuorumContext {
     }
 
     @Override
-    public boolean excludesReplicas() {
-        return true;
-    }
-
-    @Override
     public boolean isUnresponsive(NodeId replica) {
         return silent.contains(replica);
     }

@@ -188,7 +188,7 @@ public final class Node implements Server {
             for (int slot : cluster.view().importing().keySet()) {
                 if (slots.contains(slot)) {
                     condition.keyMoves().forward(slot);
-                    if (condition.writeQuorum()) {
+                    if (condition.linearizable()) {
                         condition.keyMoves().sourceReplaced(slot, clients.registry().nextId());
                     }
                 }
@@ -371,12 +371,13 @@ public final class Node implements Server {
             moves.migrations().start();
         }
         cluster.claimSlotsOfKeys(copies.persistence().loading()::keepFile);
+        peers.agreement().promise().watch(
+                () -> copies.replication().state().connected(), () -> copies.replication().inSync().latest() != null);
         peers.agreement().catchUp();
         features.forEach(NodeFeature::afterLoad);
         condition.restrictions().set(Restriction.LOADING, false);
         tasks.start();
         copies.replication().start();
-        peers.agreement().promise().watch(() -> copies.replication().state().connected());
         peers.formation().start(() -> copies.replication().state().connected());
         if (base.clustered()) {
             roles.start(tasks);

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-@GranaryTest(directives = {"--cluster-write-quorum", "majority"})
+@GranaryTest
 class CartTest {
 
     /** By default, Lettuce keeps asking a failed node. */

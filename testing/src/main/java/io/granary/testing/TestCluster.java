@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>To clients, each fault looks as it does in a deployed cluster. A killed node has lost its memory, and what it had acknowledged
- * may be lost with it, unless the cluster runs with {@code "--cluster-write-quorum", "majority"}.
+ * <p>To clients, each fault looks as it does in a deployed cluster. A killed node has lost its memory. Its replicas have each write
+ * that it had acknowledged, unless the cluster runs with {@code "--cluster-promise", "off"}.
  */
 public final class TestCluster implements AutoCloseable {
 

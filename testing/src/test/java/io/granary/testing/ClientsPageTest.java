@@ -49,7 +49,7 @@ import redis.clients.jedis.Protocol;
 
 /** The lines with which the page of clients connects an application: no request fails while a killed primary is replaced. */
 @Tag("system")
-@GranaryTest(directives = {"--cluster-write-quorum", "majority"})
+@GranaryTest
 class ClientsPageTest {
 
     private static final Path CLIENTS = Path.of("../docs/operating/clients.md");

@@ -25,7 +25,7 @@ class RedissonSentinelTest {
 
     @Test
     void itGoesOnAfterAHandOverAndAfterAKill() {
-        try (TestCluster cluster = TestCluster.start(3, 1, "--cluster-write-quorum", "majority")) {
+        try (TestCluster cluster = TestCluster.start(3, 1)) {
             RedissonClient redisson = Redisson.create(configure(cluster));
             try {
                 RQueue<String> jobs = redisson.getQueue("jobs");

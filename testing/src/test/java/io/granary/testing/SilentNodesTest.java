@@ -33,7 +33,7 @@ class SilentNodesTest {
 
     @Simulated(seeds = 3)
     void withAWriteQuorumTheNextFailoverIsPossibleAfterAwaitOk() {
-        ClusterPlan plan = ClusterPlan.of(1, 2, "--cluster-write-quorum", "majority").withVoters();
+        ClusterPlan plan = ClusterPlan.of(1, 2).withVoters();
         try (TestCluster cluster = TestCluster.start(plan)) {
             cluster.awaitOk();
             EmbeddedNode successor = cluster.replicasOf(cluster.primaryOf("job")).getFirst();
@@ -49,12 +49,12 @@ class SilentNodesTest {
 
     @Simulated(seeds = 2)
     void repairWaitsUntilTheWriteQuorumIsRestored() {
-        writesAfterRepair("--cluster-write-quorum", "majority", "--cluster-replica-exclusion", "no");
+        writesAfterRepair("--min-replicas-to-write", "1", "--min-replicas-max-lag", "600");
     }
 
     @Simulated
     void repairWaitsForMinReplicasToWrite() {
-        writesAfterRepair("--min-replicas-to-write", "1", "--min-replicas-max-lag", "2");
+        writesAfterRepair("--cluster-promise", "off", "--min-replicas-to-write", "1", "--min-replicas-max-lag", "2");
     }
 
     private static void writesAfterRepair(String... directives) {
@@ -71,7 +71,7 @@ class SilentNodesTest {
 
     @Simulated
     void repairDoesNotWaitForReplicasThatTheClusterLacks() {
-        for (String directive : List.of("--min-replicas-to-write 2", "--cluster-write-quorum zones")) {
+        for (String directive : List.of("--min-replicas-to-write 2", "--cluster-promise zones")) {
             try (TestCluster cluster = TestCluster.start(1, 1, directive.split(" "))) {
                 assertThatCode(cluster::repair).as(directive).doesNotThrowAnyException();
             }

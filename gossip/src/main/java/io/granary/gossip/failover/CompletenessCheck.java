@@ -83,13 +83,13 @@ final class CompletenessCheck {
         query(primary);
         InSyncRecord record = record(primary);
         if (record == null && state.records.own() != null) {
-            return "My master may have excluded me (cluster-write-quorum)" + MAY_LACK_WRITES;
+            return "My master may have excluded me (cluster-promise)" + MAY_LACK_WRITES;
         }
         if (record != null && !record.set().contains(state.myself.id)) {
-            return "My master does not count me for cluster-write-quorum" + MAY_LACK_WRITES;
+            return "My master does not count me for its write quorum" + MAY_LACK_WRITES;
         }
         if (record == null ? !primary.behind : !isIntact(state.myself, true) || !state.data.position().reaches(record.floor())) {
-            return "I was not in sync with my master (cluster-write-quorum)" + MAY_LACK_WRITES;
+            return "I was not in sync with my master (cluster-promise)" + MAY_LACK_WRITES;
         }
         return mayBeAheadMessage(others(primary).filter(node -> !isReachable(node) || state.records.hasMore(node, state.myself))
                 .min(Comparator.comparing(Node::isPrimary)).orElse(primary));
@@ -97,7 +97,7 @@ final class CompletenessCheck {
 
     /** The message for the operator about an {@link #unresponsive} node. */
     static String mayBeAheadMessage(Node node) {
-        return (node.isPrimary() ? "Master " : "Replica ") + node + " may have writes that I lack (cluster-write-quorum).";
+        return (node.isPrimary() ? "Master " : "Replica ") + node + " may have writes that I lack (cluster-promise).";
     }
 
     /** Whether the primary has restarted and keeps its role. */

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * or a higher one, no more votes can be expected. The election then restarts after a random delay, so that two candidates do not supersede
  * each other forever. It needs no such delay once the candidate of another shard has won its epoch.
  *
- * <p>DURABILITY. With {@code cluster-write-quorum majority}, no acknowledged write is lost: see {@link CompletenessCheck}.
+ * <p>DURABILITY. With {@code cluster-promise}, no acknowledged write is lost: see {@link CompletenessCheck}.
  *
  * <p>STALE DATA. A replica does not campaign if {@link DataAge} forbids it, or if its primary has restarted after a crash with at least as
  * much data as the replica (see {@link StepDown}).

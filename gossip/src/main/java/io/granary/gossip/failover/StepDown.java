@@ -127,7 +127,7 @@ public final class StepDown {
         if (isWaitOver()) {
             serve();
         } else if (cleanFiles) {
-            state.notice("This master serves no clients until it knows that no replica has more data (cluster-write-quorum)");
+            state.notice("This master serves no clients until it knows that no replica has more data (cluster-promise)");
         } else {
             state.warning("This master has started without all of its data: it serves no client while a replica may have more");
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A primary's choice of the replicas in its in-sync set. Safety does not depend on this choice, because {@link StoredQuorum} makes the
  * change to any set safe. The choice determines which failures the shard survives.
  * <ol>
- * <li>A replica joins when it has caught up and is intact. With {@code cluster-write-quorum zones}, only replicas in other zones join.
+ * <li>A replica joins when it has caught up and is intact. With {@code cluster-promise zones}, only replicas in other zones join.
  * <li>A new member replaces an absent one, so a shard has as many members as it has had nodes at one time.
  * <li>An unresponsive replica is removed, down to the primary alone, unless {@code min-replicas-to-write} requires it. A shard of
  *     three that has most of the voters keeps two nodes, because it cannot serve with one anyway.
@@ -115,10 +115,9 @@ final class InSyncPolicy {
         return active && state.copies().get(node) != Intact.YES;
     }
 
-    /** Replication lag may result from this primary's own isolation, so it decides only if replicas are never excluded. */
+    /** Replication lag may result from this primary's own isolation, so it does not decide. */
     private boolean confirms(NodeId node) {
-        return context.acknowledged(node) > 0 && !isCatchingUp(node)
-                && (context.excludesReplicas() ? !context.isUnresponsive(node) : context.isCaughtUp(node));
+        return context.acknowledged(node) > 0 && !isCatchingUp(node) && !context.isUnresponsive(node);
     }
 
     private boolean has(NodeId id, NodeFlag flag) {

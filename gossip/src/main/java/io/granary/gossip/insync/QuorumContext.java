@@ -17,9 +17,6 @@ public interface QuorumContext {
     /** Whether only replicas in another availability zone count. */
     boolean countsOtherZones();
 
-    /** Whether a replica that acknowledges nothing becomes unresponsive: {@code cluster-replica-exclusion}. */
-    boolean excludesReplicas();
-
     /** Whether a replica appears to have failed, so that it may be excluded. */
     boolean isUnresponsive(NodeId replica);
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * supersede those of all earlier terms, like the no-op of a new leader in Raft. Only a primary that has never had a replica needs no
  * record.
  *
- * <p>{@link InSyncPolicy} chooses the set. With {@code cluster-write-quorum zones}, each write also needs a replica in another zone.
+ * <p>{@link InSyncPolicy} chooses the set. With {@code cluster-promise zones}, each write also needs a replica in another zone.
  */
 public final class StoredQuorum {
 

@@ -158,6 +158,10 @@ final class MessageHandler {
             sender.historyEpoch = historyEpoch(sender, message);
             sender.offset = message.header().offset();
             sender.offsetOfPrimary = message.header().isPrimary();
+            if (sender.replicationMode != message.header().replicationMode()) {
+                sender.replicationMode = message.header().replicationMode();
+                state.changed();
+            }
             safety.onMessage(sender, message.header());
             failures.onMessage(sender);
             manual.onMessage(sender, message.header());

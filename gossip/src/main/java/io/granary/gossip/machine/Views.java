@@ -143,7 +143,8 @@ final class Views {
                 node.offset,
                 node.clientAddress,
                 node.priority,
-                (int) node.roundTrip.ms());
+                (int) node.roundTrip.ms(),
+                node.replicationMode);
     }
 
     /** Whether a view still matches the node's own data and the time of its last message. */
@@ -154,6 +155,7 @@ final class Views {
                 && view.id() == node.id
                 && view.priority() == node.priority
                 && view.roundTripMs() == node.roundTrip.ms()
+                && view.replicationMode() == node.replicationMode
                 && view.port() == node.port
                 && view.tlsPort() == node.tlsPort
                 && view.busPort() == node.busPort

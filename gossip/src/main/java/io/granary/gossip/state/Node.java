@@ -6,6 +6,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaPriority;
+import io.granary.gossip.ReplicationMode;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
 import java.util.EnumSet;
@@ -104,6 +105,7 @@ public final class Node {
     public boolean comparesOwners;
     /** Whether its last message had {@link BusHeader#EXTENDS_PLEDGES}. */
     public boolean extendsPledges;
+    public ReplicationMode replicationMode = ReplicationMode.UNKNOWN;
 
     /** Whether its last message had {@link BusHeader#COUNTS_NAMED_VOTERS}. */
     public boolean countsNamedVoters;

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * With {@code cluster-replica-exclusion}, a primary goes on without a silent replica, and that replica is not elected without the writes.
+ * With exclusion, a primary goes on without a silent replica, and that replica is not elected without the writes.
  */
 @Tag("seeded")
 final class ExclusionSimulationTest {

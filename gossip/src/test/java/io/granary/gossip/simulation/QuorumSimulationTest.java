@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * With {@code cluster-write-quorum majority}, every elected replica has all acknowledged writes, whatever faults happen. After the
+ * With {@code cluster-promise}, every elected replica has all acknowledged writes, whatever faults happen. After the
  * faults, every slot is served again.
  */
 @Tag("seeded")

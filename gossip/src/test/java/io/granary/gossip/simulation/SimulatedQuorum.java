@@ -125,11 +125,6 @@ final class SimulatedQuorum implements QuorumContext {
     }
 
     @Override
-    public boolean excludesReplicas() {
-        return silentMs != Long.MAX_VALUE;
-    }
-
-    @Override
     public boolean isUnresponsive(NodeId replica) {
         long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
                 .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);

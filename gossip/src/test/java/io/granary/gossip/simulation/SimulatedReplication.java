@@ -39,7 +39,7 @@ final class SimulatedReplication {
     private int life;
     /** The number of sessions. A new one begins with each process and each change of the primary. */
     private int sessions;
-    /** The rules of {@code cluster-write-quorum}; null without that directive. */
+    /** The rules of {@code cluster-promise}; null without that directive. */
     private SimulatedQuorum quorum;
     /** The number of writes that were certainly saved; -1 if that is random. */
     private int saved = -1;

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * With {@code cluster-write-quorum zones}, a whole zone may lose its processes and their data at any moment, and no acknowledged write is
- * lost. The other zones go on if they have most primaries. The even seeds also have {@code cluster-replica-exclusion}.
+ * With {@code cluster-promise zones}, a whole zone may lose its processes and their data at any moment, and no acknowledged write is
+ * lost. The other zones go on if they have most primaries. The even seeds also have exclusion.
  */
 @Tag("seeded")
 @Tag("system")

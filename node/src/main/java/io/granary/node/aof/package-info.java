@@ -17,7 +17,7 @@
  * <p>{@code ReplyGate} sends the reply to a write when the write lease is valid and the log up to this write is as safe as
  * configured: written to the file, or with {@code appendfsync always} also synced. A reply to a read waits in the same way if
  * the file does not have the last change of its keys yet ({@code ChangeEnds}). So no client learns a value that a crash takes
- * back. With {@code cluster-write-quorum majority} it also waits until so many replicas have the write that no replica without
+ * back. With {@code cluster-promise} it also waits until so many replicas have the write that no replica without
  * it can be elected ({@code StoredQuorum} and {@code Survey} in {@code gossip}, ADR 32). After a failed sync, the node no
  * longer relies on the file, and replaces it by a new base.
  */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Releases the replies to writes, and those that show them. A reply is <em>confirmed</em> when the replication log is safe up to the
- * write, and this primary's lease is valid after that. The append-only file makes the log safe, and with {@code cluster-write-quorum} the
+ * write, and this primary's lease is valid after that. The append-only file makes the log safe, and with {@code cluster-promise} the
  * replicas do, too. Each of them reports its offset, and the reply waits for the lowest one. The order of the two checks matters: what a
  * replica acknowledges after the end of the lease may be missing at the successor.
  *
@@ -34,7 +34,7 @@ public final class ReplyGate {
     private volatile Runnable onWaitingForReplicas = () -> { };
     /** The error for clients while the append-only file cannot be written; null while it can. */
     private volatile @Nullable String fileFailure;
-    /** Whether too few replicas can be reached for {@code cluster-write-quorum}. */
+    /** Whether too few replicas can be reached for {@code cluster-promise}. */
     private volatile boolean lacksReplicas;
 
     /** @param hasNoSuccessor whether this node knows no replica that could replace it */

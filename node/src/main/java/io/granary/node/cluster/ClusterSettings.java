@@ -64,7 +64,7 @@ final class ClusterSettings {
                 replicas(),
                 new ClientAddress(text("cluster-announce-client-ipv4"), text("cluster-announce-client-ipv6"),
                         (int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),
-                configuration.promise() != Promise.OFF,
+                configuration.promiseInForce() != Promise.OFF,
                 flag("cluster-witness"));
     }
 
@@ -75,7 +75,7 @@ final class ClusterSettings {
                 (int) number("cluster-migration-barrier"),
                 flag("cluster-allow-replica-migration"),
                 TimeUnit.SECONDS.toMillis(number("repl-ping-replica-period")),
-                !configuration.choice("cluster-write-quorum").is("no"),
+                configuration.promiseInForce() != Promise.OFF,
                 text("cluster-preferred-zone"),
                 priority(),
                 configuration.number("cluster-replica-validity-factor").isChosen(),
@@ -102,7 +102,6 @@ final class ClusterSettings {
         NUMBERS.forEach(name -> configuration.number(name).onChange(listener));
         FLAGS.forEach(name -> configuration.flag(name).onChange(listener));
         TEXTS.forEach(name -> configuration.text(name).onChange(listener));
-        configuration.choice("cluster-write-quorum").onChange(listener);
         configuration.choice(Promise.DIRECTIVE).onChange(listener);
     }
 

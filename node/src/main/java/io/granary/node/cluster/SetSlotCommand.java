@@ -183,7 +183,7 @@ final class SetSlotCommand implements AutoCloseable {
         if (view.myself().isPrimary() && view.migratingTo(slot) != null && news.hasReaders()) {
             services.replicas().awaitAll(REPLICAS_MS);
             // a primary gets no lease before it claims its first slot
-            if (condition.writeQuorum() && !Objects.requireNonNull(reads).get().makeLogSafe()) {
+            if (condition.linearizable() && !Objects.requireNonNull(reads).get().makeLogSafe()) {
                 return false;
             }
         }
@@ -275,7 +275,7 @@ final class SetSlotCommand implements AutoCloseable {
     /** Whether each replica that may replace this node has the replication stream up to its present end. */
     private boolean awaitQuorum() {
         ConfirmedReads confirmed = Objects.requireNonNull(reads).get();
-        return !condition.writeQuorum() || confirmed.await(confirmed.term(), REPLICAS_MS, TimeUnit.MILLISECONDS);
+        return !condition.linearizable() || confirmed.await(confirmed.term(), REPLICAS_MS, TimeUnit.MILLISECONDS);
     }
 
     Command<SlotCall> row() {
@@ -330,7 +330,7 @@ final class SetSlotCommand implements AutoCloseable {
         }
         if (fromPrimary) {
             CompletableFuture<Output.Answer> stored = services.order(new OperatorRequest.FromPrimary(request(wish)));
-            if (wish.opens() && condition.writeQuorum()) {
+            if (wish.opens() && condition.linearizable()) {
                 requireAccepted(stored.join());
             }
             call.reply().ok();
@@ -434,7 +434,7 @@ final class SetSlotCommand implements AutoCloseable {
 
     private void begin(NodeCall call, Wish wish) {
         BlockedClient client = block(call);
-        Consumer<Output.Answer> answering = wish.verb().equals("MIGRATING") && condition.writeQuorum()
+        Consumer<Output.Answer> answering = wish.verb().equals("MIGRATING") && condition.linearizable()
                 ? asWrite(call.session(), client) : answer -> answer(client, answer);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
         if (!mayLoseKeys && !news.hasReaders() && !condition.keyMoves().isReversed(wish.slot())) {
@@ -520,7 +520,7 @@ final class SetSlotCommand implements AutoCloseable {
         if (begins) {
             condition.keyMoves().begin(wish.slot());
         }
-        if (begins && condition.writeQuorum()) {
+        if (begins && condition.linearizable()) {
             condition.delays().hold(hold, SlotSet.of(wish.slot()));
         }
         CompletableFuture<Output.Answer> ordered = services.order(request(wish));

@@ -28,7 +28,6 @@ public final class NodeCondition {
     private volatile boolean replica;
     private volatile int dataEra;
     private volatile boolean scriptsCallAll;
-    private volatile boolean writeQuorum;
     private volatile long restrictedFlags = WRITES;
     private volatile @Nullable FollowedServer followed;
     private volatile boolean paired;
@@ -315,14 +314,9 @@ public final class NodeCondition {
 
     // ---- what replies promise ----
 
-    /** Sets whether the node has {@code cluster-write-quorum}, and {@code cluster-linearizable-reads} in addition. */
-    public void promises(boolean quorum, boolean linearizableReads) {
-        writeQuorum = quorum;
-        restrictedFlags = linearizableReads ? WRITES | CommandFlag.READONLY.bit() : WRITES;
-    }
-
-    public boolean writeQuorum() {
-        return writeQuorum;
+    /** Sets whether {@code cluster-promise} is in force: replies then wait for the write quorum, and reads are linearizable. */
+    public void linearizable(boolean on) {
+        restrictedFlags = on ? WRITES | CommandFlag.READONLY.bit() : WRITES;
     }
 
     public boolean linearizable() {

@@ -38,7 +38,7 @@ public enum Restriction {
     ROUTING(REQUEST, Scope.ALL, CHECK, CHECK, null),
     /** The data have reached a memory limit. */
     MEMORY(REQUEST, Scope.ALL, CHECK, CHECK, null),
-    /** Too few replicas confirm writes for {@code cluster-write-quorum}. At the standalone port, an error would end a Celery worker. */
+    /** Too few replicas confirm writes for {@code cluster-promise}. At the standalone port, an error would end a Celery worker. */
     NO_QUORUM(NODE, Scope.CONFIRMED_WRITES, REFUSE, WAIT, Errors.NO_REPLICAS),
     /** The last snapshot has failed. */
     SAVE_FAILED(NODE, Scope.WRITES_AND_PING, REFUSE, REFUSE, Errors.UNSAVED),

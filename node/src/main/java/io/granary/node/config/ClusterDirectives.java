@@ -48,33 +48,23 @@ final class ClusterDirectives {
             flag("cluster-keyspace-events", false,
                     "Delivers keyspace notifications to subscribers on all nodes, not just on the node that has the key (Granary).")
                     .effective(),
-            of("cluster-shared", new SharedParts(), "",
+            of("cluster-shared", new SharedParts(), "users functions settings",
                     "The state that is shared cluster-wide, so that a change on one node applies to all (Granary).")
                     .effective().ofNode(),
             number("cluster-replica-validity-factor", 0, Integer.MAX_VALUE, 10,
                     "A replica does not start an election if it has been disconnected for more than this many node timeouts; 0 for no "
-                            + "limit. With named voters or a write quorum, this is a hard limit only if you set it explicitly.")
+                            + "limit. With named voters or `cluster-promise`, this is a hard limit only if you set it explicitly.")
                     .alias("cluster-slave-validity-factor").softDefault().effective(),
             Directive.of("cluster-replica-no-failover", YesNo.or("if-empty"), "no",
                     "Prevents this replica from failing over automatically. With `if-empty`, a replica that has never completed a sync "
                             + "does not, even with `cluster-replica-validity-factor 0`.").alias("cluster-slave-no-failover")
                     .effective().ofNode(),
-            choice(Promise.DIRECTIVE, "off",
-                    "Strong consistency. `on` and `zones` enable a write quorum, linearizable reads and replica "
-                            + "exclusion on all nodes. Once enabled, only `granary promise` can weaken it "
-                            + "(Granary).", "off", "on", "zones")
+            choice(Promise.DIRECTIVE, "on",
+                    "Strong consistency in cluster mode. With `on`, a write is acknowledged once no replica can be elected without it, "
+                            + "and reads from a primary are linearizable. With `zones`, a replica in another availability zone must have "
+                            + "each write. With `off`, replication is asynchronous. The cluster stores its value, and only "
+                            + "`granary promise` can weaken that (Granary).", "off", "on", "zones")
                     .fixed().effective(),
-            choice("cluster-write-quorum", "no",
-                    "Synchronous replication. With `majority`, a write is acknowledged once "
-                            + "enough replicas have it that none can be elected without it. With "
-                            + "`zones`, one of them must be in another availability zone. Use the "
-                            + "same value on all nodes.", "no", "majority", "zones").effective(),
-            flag("cluster-replica-exclusion", false,
-                    "With `cluster-write-quorum`, lets a primary continue without an unresponsive replica, once that replica "
-                            + "can no longer be elected. New writes may then have only one copy (Granary).").effective(),
-            flag("cluster-linearizable-reads", false,
-                    "Makes reads from a primary linearizable: they see every acknowledged write, and nothing that a failover can roll "
-                            + "back. Requires `cluster-write-quorum`. Set it on every node (Granary).").effective().ofNode(),
             flag("cluster-witness", false,
                     "Makes the node a witness, which stores no keys and needs little memory. It votes once `granary voters` has named it "
                             + "(Granary).").effective().fixed(),

@@ -161,7 +161,11 @@ final class ConfigReader {
             return;
         }
         try {
-            if (setting == null) {
+            if (QuorumLines.NAMES.contains(name)) {
+                if (!configuration.quorumLines().read(name, values)) {
+                    configuration.noteWithoutEffect(name);
+                }
+            } else if (setting == null) {
                 readSpecial(name, values);
             } else {
                 assign(setting, option ? spelledAsYesOrNo(setting, values) : values);
@@ -184,7 +188,7 @@ final class ConfigReader {
             String hint = setting.directive().syntax().hint();
             return hint.isEmpty() ? "" : ": " + hint;
         }
-        if (SPECIAL.contains(name) || ModuleLines.isSetting(name)) {
+        if (SPECIAL.contains(name) || QuorumLines.NAMES.contains(name) || ModuleLines.isSetting(name)) {
             return "";
         }
         String similar = configuration.similar(name);

@@ -81,16 +81,23 @@ final class ConfigRewrite {
         }
     }
 
-    private static List<RewriteLine> linesOf(Setting setting) {
+    private List<RewriteLine> linesOf(Setting setting) {
         Directive directive = setting.directive();
-        boolean forced = directive.hasSoftDefault() && setting.isChosen();
+        boolean forced = (directive.hasSoftDefault() && setting.isChosen()) || dependsOnUnsaved(setting);
         return directive.syntax().rewrite(directive, setting.raw()).stream()
                 .map(line -> new RewriteLine(line.text(), forced || line.forced())).toList();
     }
 
     private boolean isWritten(Setting setting) {
-        return !setting.directive().isNote()
-                && (setting.isUnsaved() || unchangedToo && (everything || !configuration.isImplied(setting.name())));
+        return !setting.directive().isNote() && (setting.isUnsaved() || dependsOnUnsaved(setting)
+                || (unchangedToo && (everything || !configuration.isImplied(setting.name()))));
+    }
+
+    /** Without a line of its own, {@code appendonly} would follow the new value of {@code save} at the next start. */
+    private boolean dependsOnUnsaved(Setting setting) {
+        return setting.name().equals(Configuration.APPEND_ONLY) && configuration.isImplied(setting.name())
+                && configuration.text("save").isEmpty() == configuration.flag(setting.name()).value()
+                && configuration.text("save").isUnsaved();
     }
 
     private void readOld() throws IOException {

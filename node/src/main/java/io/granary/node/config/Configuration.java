@@ -24,6 +24,9 @@ public final class Configuration {
     private static final int HEAP_MB_MIN = 40;
     private static final int HEAP_MB_OF_DATABASE = 3;
     private static final String IO_THREADS = "io-threads";
+    static final String APPEND_ONLY = "appendonly";
+    /** The directives whose default depends on other ones. */
+    private static final Set<String> DEPENDENT = Set.of(IO_THREADS, APPEND_ONLY, Promise.DIRECTIVE);
     /** A name with at most this many wrong letters counts as misspelt. */
     private static final int MISSPELT_MOST = 3;
 
@@ -33,12 +36,13 @@ public final class Configuration {
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final DeclaredUsers users = new DeclaredUsers();
     private final DeclaredSources sources = new DeclaredSources();
-    private final PromisedSettings promised = new PromisedSettings(this);
+    private final QuorumLines quorumLines = new QuorumLines();
     private final List<String> warnings = new ArrayList<>();
     private final List<String> withoutEffect = new ArrayList<>();
     /** The directives that a file or the arguments set. */
     private final Set<String> given = new HashSet<>();
     private @Nullable Path file;
+    private volatile Promise promiseInForce = Promise.OFF;
 
     private Configuration() {
         List<Directive> table = Directives.all();
@@ -294,18 +298,33 @@ public final class Configuration {
         return Promise.of(choice(Promise.DIRECTIVE).value()).orElseThrow();
     }
 
-    /** Raises the settings that a promise needs in the node's role, and gives the node its own values of the others. */
+    /** What the promise means for this node in its present role; never {@link Promise#PREPARING}. */
+    public Promise promiseInForce() {
+        return promiseInForce;
+    }
+
+    /** Sets the present promise. The listeners of {@code cluster-promise} are called if {@link #promiseInForce} changes. */
     public synchronized void promise(Promise promise, boolean primary) {
+        Setting setting = existing(Promise.DIRECTIVE);
+        setting.assign(promise.word());
+        if (promiseInForce == promise.inRole(primary)) {
+            return;
+        }
+        promiseInForce = promise.inRole(primary);
         try {
-            promised.follow(promise, primary);
+            setting.callListeners();
         } catch (BadValueException refused) {
             throw new IllegalStateException("a part of the node refuses the promise " + promise.word(), refused);
         }
     }
 
-    /** Whether the promise takes the place of this value. The setting then gets the value when the promise ends. */
-    public synchronized boolean deferToPromise(String name, String value) {
-        return promised.defer(name, value);
+    /** See {@link QuorumLines}. */
+    public Promise leastPromise() {
+        return quorumLines.least();
+    }
+
+    QuorumLines quorumLines() {
+        return quorumLines;
     }
 
     /** The name of a setting as the table spells it, or null if there is no such setting. */
@@ -427,6 +446,12 @@ public final class Configuration {
         if (!clustered && isImplied(IO_THREADS)) {
             number(IO_THREADS).assign("1");
         }
+        if (!clustered && isImplied(Promise.DIRECTIVE)) {
+            choice(Promise.DIRECTIVE).assign(Promise.OFF.word());
+        }
+        if (isImplied(APPEND_ONLY) && (text("save").isEmpty() || flag("cluster-witness").value())) {
+            flag(APPEND_ONLY).assign("no");
+        }
         LongSetting databases = number("databases");
         String ofCluster = number("cluster-databases").raw();
         if (clustered && !databases.raw().equals(ofCluster)) {
@@ -450,14 +475,10 @@ public final class Configuration {
      * @param changed the directives that have just been set; empty at the start
      */
     @Nullable String contradiction(List<String> changed) {
-        boolean clustered = flag("cluster-enabled").value();
-        String breach = clustered || promise() == Promise.OFF ? promised.breach() : Promise.DIRECTIVE + " needs cluster mode";
-        if (breach != null) {
-            return breach;
+        if (!flag("cluster-enabled").value() && !isImplied(Promise.DIRECTIVE) && promise() != Promise.OFF) {
+            return Promise.DIRECTIVE + " needs cluster mode";
         }
-        boolean quorum = clustered && (promise().isLinearizable() || !choice("cluster-write-quorum").is("no"));
-        return quorum || !flag("cluster-linearizable-reads").value() ? BusSecrets.objection(this, changed)
-                : "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
+        return BusSecrets.objection(this, changed);
     }
 
     /** The most databases of a cluster for which the heap of this process is large enough. */
@@ -479,7 +500,7 @@ public final class Configuration {
 
     /** Whether the node has chosen the value itself, because no file and no argument sets it. */
     boolean isImplied(String directive) {
-        return directive.equals(IO_THREADS) && !given.contains(directive);
+        return DEPENDENT.contains(directive) && !given.contains(directive);
     }
 
     private void fitClients() throws ConfigFileException {

@@ -33,13 +33,13 @@ final class PersistenceDirectives {
             size("loading-process-events-interval-bytes", 1024, Integer.MAX_VALUE, 2 << 20,
                     "The largest snapshot that a replica loads without replying LOADING to clients.")
                     .hidden().effective().ofNode(),
-            flag("appendonly", false, "Enables AOF persistence, which logs every change to the "
-                    + "append-only file.").keptWhileLoading().effective(),
+            flag("appendonly", true, "Enables AOF persistence, which logs every change to the append-only file. With `save \"\"` in the "
+                    + "configuration, and on a witness, the default is `no`.").softDefault().keptWhileLoading().effective(),
             of("appendfilename", FreeText.any(TextRule.LOG_NAME), "appendonly.aof",
                     "The file name prefix of the append-only files.").fixed().effective(),
             of("appenddirname", FreeText.any(TextRule.LOG_FOLDER), "appendonlydir",
                     "The subdirectory of `dir` for the append-only files.").fixed().effective(),
-            choice("appendfsync", "everysec", "The fsync policy of the append-only file.", "everysec", "always", "no")
+            choice("appendfsync", "always", "The fsync policy of the append-only file.", "everysec", "always", "no")
                     .effective(),
             flag("no-appendfsync-on-rewrite", false,
                     "Suspends fsync of the append-only file during background saves and AOF rewrites.").effective(),

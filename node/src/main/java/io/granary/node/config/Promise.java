@@ -7,16 +7,16 @@ import java.util.Optional;
 /** The values of {@code cluster-promise}, the weakest first. */
 public enum Promise {
 
-    /** Each node has the directives that its operator gave it. */
+    /** Asynchronous replication, as in Redis. */
     OFF,
     /**
      * The step before {@link #ON}: only primaries have a quorum. A replica with a quorum is not elected before its primary counts it. So a
      * shard would stay down if its replica got the quorum first, and its primary failed.
      */
     PREPARING,
-    /** A quorum, linearizable reads, and the exclusion of silent replicas. */
+    /** Strong consistency: a write quorum from which unresponsive replicas are excluded, and linearizable reads. */
     ON,
-    /** The same with the quorum {@code zones}. */
+    /** The same, and each write needs a replica in another availability zone. */
     ZONES;
 
     public static final String DIRECTIVE = "cluster-promise";
@@ -32,5 +32,14 @@ public enum Promise {
 
     public boolean isLinearizable() {
         return compareTo(ON) >= 0;
+    }
+
+    public Promise atLeast(Promise other) {
+        return compareTo(other) >= 0 ? this : other;
+    }
+
+    /** What is in force at a node with this role: {@link #OFF}, {@link #ON} or {@link #ZONES}. */
+    Promise inRole(boolean primary) {
+        return this != PREPARING ? this : primary ? ON : OFF;
     }
 }

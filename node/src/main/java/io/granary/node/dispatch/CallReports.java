@@ -61,7 +61,7 @@ final class CallReports {
     /** Reports the end of EXEC. With a quorum, its reply is that to a write even if the queued writes have not run. */
     void transactionEnded(Caller caller, Unit unit) {
         NodeCondition condition = services.condition();
-        if (condition.writeQuorum() && !caller.trusted() && !unit.isSkipped() && Admission.needsLease(unit.flags(), condition.replica())) {
+        if (condition.linearizable() && !caller.trusted() && !unit.isSkipped() && Admission.needsLease(unit.flags(), condition.replica())) {
             answers.acknowledgeWrite();
         }
     }

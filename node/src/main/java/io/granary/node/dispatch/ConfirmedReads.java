@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-write-quorum} this
- * applies to writes, which read before they change anything. With {@code cluster-linearizable-reads} it applies to reads at a primary, too.
+ * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-promise} this
+ * applies to writes, which read before they change anything, and to reads at a primary.
  *
  * <p>THE RULE. A request waits only for the lease before it runs. After it has run, this class notes where the last change of its keys ends
  * in the replication log. If the request may have read other keys ({@link OwnKeys}), the last change of its slot counts, or of all slots.
@@ -94,7 +94,7 @@ public final class ConfirmedReads {
             end = log.endOf(slot, keys.found());
         }
         answers.read(end);
-        if ((unit.flags() & Admission.WRITES) != 0 && condition.writeQuorum()) {
+        if ((unit.flags() & Admission.WRITES) != 0 && condition.linearizable()) {
             answers.logged(end);
         }
         if ((unit.has(CommandFlag.READONLY) || unit.isTransaction()) && areLinearizable()) {
@@ -104,7 +104,7 @@ public final class ConfirmedReads {
 
     /** Whether the replies to writes, or those to reads, wait until what they show is confirmed. */
     public boolean applies(boolean write) {
-        return write ? condition.writeQuorum() || condition.linearizable() : areLinearizable();
+        return write ? condition.linearizable() : areLinearizable();
     }
 
     /** Whether reads need the lease and the confirmation of what they show now. */

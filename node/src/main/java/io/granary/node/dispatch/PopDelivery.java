@@ -79,6 +79,6 @@ public final class PopDelivery {
 
     /** Holds the log back for a pop that has not been appended yet. Returns the release, or null if the removal does not wait. */
     @Nullable Runnable hold(boolean repliesFirst) {
-        return repliesFirst || (log.active() && !condition.writeQuorum()) ? log.hold(repliesFirst) : null;
+        return repliesFirst || (log.active() && !condition.linearizable()) ? log.hold(repliesFirst) : null;
     }
 }

@@ -437,7 +437,7 @@ public final class StreamApplication implements AppliedStream {
      */
     private boolean storesOpenSlot(Unit unit) {
         return unit.has(CommandFlag.ADMIN) && unit.command().name().equals("CLUSTER SETSLOT") && keyspace.clustered()
-                && services.condition().writeQuorum() && (unit.request().is(3, "MIGRATING") || unit.request().is(3, "IMPORTING"));
+                && services.condition().linearizable() && (unit.request().is(3, "MIGRATING") || unit.request().is(3, "IMPORTING"));
     }
 
     /**

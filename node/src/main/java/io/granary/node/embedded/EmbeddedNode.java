@@ -10,6 +10,7 @@ import io.granary.gossip.Output;
 import io.granary.node.Node;
 import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.Promise;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -97,9 +98,9 @@ public final class EmbeddedNode {
     public boolean awaitsWriteQuorumOf(EmbeddedNode primary) {
         String zone = view().myself().zone();
         String primaryZone = primary.view().myself().zone();
-        boolean eligible = switch (primary.running().configuration().choice("cluster-write-quorum").value()) {
-            case "no" -> false;
-            case "zones" -> !zone.isEmpty() && !primaryZone.isEmpty() && !zone.equals(primaryZone);
+        boolean eligible = switch (primary.running().configuration().promiseInForce()) {
+            case OFF -> false;
+            case ZONES -> !zone.isEmpty() && !primaryZone.isEmpty() && !zone.equals(primaryZone);
             default -> true;
         };
         InSyncState ofPrimary = primary.running().replication().inSync();
@@ -112,7 +113,7 @@ public final class EmbeddedNode {
         ClusterView view = view();
         List<NodeView> replicas = view.replicasOf(id());
         Configuration settings = running().configuration();
-        boolean needsOtherZone = settings.choice("cluster-write-quorum").is("zones");
+        boolean needsOtherZone = settings.promise() == Promise.ZONES;
         return running().lacksReplicas() && replicas.size() >= settings.number("min-replicas-to-write").value()
                 && replicas.stream().anyMatch(replica -> !needsOtherZone || view.isInOtherZone(replica.id()));
     }

@@ -14,7 +14,6 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.config.Configuration;
-import io.granary.node.config.Promise;
 import io.granary.node.replication.replicas.ReplicaFitness;
 import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.system.Clock;
@@ -60,7 +59,7 @@ final class SpreadMember {
     /** A scheduler that places seeds on machines does not know which are primaries. So they need no promise. */
     boolean isEnabled() {
         return configuration.flag("cluster-spread-primaries").value()
-                && (Promise.of(configuration.choice(Promise.DIRECTIVE).value()).filter(Promise::isLinearizable).isPresent()
+                && (configuration.promise().isLinearizable()
                         || (!configuration.text(Machines.DIRECTIVE).isEmpty() && !configuration.text("cluster-seed-nodes").isEmpty()));
     }
 

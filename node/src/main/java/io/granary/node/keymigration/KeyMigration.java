@@ -227,7 +227,7 @@ final class KeyMigration {
 
     /** The target of a move must get no value that a failover takes back, or that clients have changed at another node since. */
     private void preventOldValues() throws TransferException {
-        if (services.condition().writeQuorum() && services.view().get().migratingTo(transfer.slot()) != null) {
+        if (services.condition().linearizable() && services.view().get().migratingTo(transfer.slot()) != null) {
             target.discardAtClose();
             ConfirmedReads reads = services.reads().get();
             if (!reads.await(reads.term(), transfer.timeoutMs(), TimeUnit.MILLISECONDS)) {

@@ -75,9 +75,8 @@ public final class MetricsPage {
 
     private static void promise(Exposition page, Figures figures) {
         if (figures.fields().containsKey("promise")) {
-            page.gauge("granary_promise_info", "The promise of the cluster as this node knows it, and the settings in force").add(1,
-                    "promise", figures.text("promise"), "write_quorum", figures.text("write_quorum"),
-                    "linearizable_reads", figures.text("linearizable_reads"), "replica_exclusion", figures.text("replica_exclusion"));
+            page.gauge("granary_promise_info", "The promise of the cluster as this node knows it, and the write quorum in force").add(1,
+                    "promise", figures.text("promise"), "write_quorum", figures.text("write_quorum"));
         }
     }
 

@@ -144,7 +144,7 @@ public final class Dataset {
 
     /** Whether this replica has keys of its shard, and a write quorum promises that they are not lost. */
     boolean hasPromisedData() {
-        return condition.writeQuorum() && !newcomer && files.claim(history.offset()) > ObsoleteFiles.CLAIM && keyspace.size() > 0;
+        return condition.linearizable() && !newcomer && files.claim(history.offset()) > ObsoleteFiles.CLAIM && keyspace.size() > 0;
     }
 
     ReplicationLog history() {

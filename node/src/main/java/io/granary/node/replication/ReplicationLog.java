@@ -506,7 +506,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         lock.unlock();
     }
 
-    /** Whether the log is kept even without replicas, because replies wait for those that come back: {@code cluster-write-quorum}. */
+    /** Whether the log is kept even without replicas, because replies wait for those that come back: {@code cluster-promise}. */
     public boolean confirmed() {
         return confirmed;
     }

@@ -267,7 +267,7 @@ public final class Agreement implements AutoCloseable {
         nodes.tell();
     }
 
-    /** The promise bounds some settings. Settings come before users, because {@code requirepass} changes a user. */
+    /** Settings come before users, because {@code requirepass} changes a user. */
     private void apply() throws InterruptedException {
         promise.apply();
         settings.apply();

@@ -32,9 +32,7 @@ public record PromiseSection(
     public void write(InfoWriter out) {
         out.field("promise", configuration.promise().word())
                 .field("promise_saved", agreement.promise().isSaved())
-                .field("write_quorum", configuration.choice("cluster-write-quorum").value())
-                .field("linearizable_reads", configuration.flag("cluster-linearizable-reads").value())
-                .field("replica_exclusion", configuration.flag("cluster-replica-exclusion").value())
+                .field("write_quorum", writeQuorum())
                 .field("pop_delivery", configuration.choice("pop-delivery").value())
                 .field("min_replicas_to_write", configuration.number("min-replicas-to-write").value())
                 .field("aof_fsync", fsync());
@@ -42,6 +40,14 @@ public record PromiseSection(
         if (view != null && replication.isReplica()) {
             out.field("write_quorum_counted", replication.isInSyncSet());
         }
+    }
+
+    private String writeQuorum() {
+        return switch (configuration.promiseInForce()) {
+            case OFF -> "no";
+            case ZONES -> "zones";
+            default -> "majority";
+        };
     }
 
     /** The {@code appendfsync} that holds for each write; {@code starting} while the file does not have all data. */

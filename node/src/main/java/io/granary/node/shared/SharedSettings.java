@@ -2,7 +2,6 @@ package io.granary.node.shared;
 
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
-import io.granary.node.config.PromisedSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Login;
@@ -21,7 +20,6 @@ public final class SharedSettings {
     private static final String USER = "masteruser";
     static final String PASSWORD = "masterauth";
     private static final String REQUIRED = "requirepass";
-    private static final List<String> GUARANTEES = List.of("cluster-write-quorum", "cluster-linearizable-reads");
 
     private final Sharing sharing;
     private final Configuration configuration;
@@ -53,8 +51,6 @@ public final class SharedSettings {
         Login before = Login.of(configuration);
         List<String> names = names(namesAndValues);
         travelling.requireOwn(call, SharedKind.SETTING, names);
-        Map<String, String> guarantees = new TreeMap<>();
-        GUARANTEES.stream().filter(names::contains).forEach(name -> guarantees.put(name, value(name)));
         if (names.contains(REQUIRED)) {
             synchronized (users) {
                 configuration.set(namesAndValues, local);
@@ -63,11 +59,6 @@ public final class SharedSettings {
         } else {
             configuration.set(namesAndValues, local);
         }
-        guarantees.forEach((name, former) -> {
-            if (PromisedSettings.isWeaker(value(name), former)) {
-                log.warning("A client has changed " + name + " from " + former + " to " + value(name) + ": the cluster promises less now");
-            }
-        });
         Map<String, Change> changes = new TreeMap<>();
         for (String name : names) {
             if (SharedDirectives.OF_CLUSTER.contains(name)) {
@@ -119,7 +110,7 @@ public final class SharedSettings {
         boolean complete = true;
         for (SharedEntry entry : document.entries(SharedKind.SETTING)) {
             String value = value(entry);
-            if (value != null && !configuration.deferToPromise(entry.name(), value) && configuration.isChange(entry.name(), value)) {
+            if (value != null && configuration.isChange(entry.name(), value)) {
                 complete &= set(entry.name(), value);
             }
         }

@@ -14,6 +14,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.command.Errors;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +31,9 @@ public final class Sharing {
 
     private final boolean clustered;
     private final TextSetting parts;
-    private final Promise configuredPromise;
+    private final @Nullable Promise chosenPromise;
+    private final Promise leastPromise;
+    private final DefaultPromise defaultPromise;
     private final SharedState state;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
@@ -42,8 +45,11 @@ public final class Sharing {
     public Sharing(Configuration configuration, Disk disk, Clock clock, RandomGenerator random, NodeLog log) {
         clustered = configuration.flag("cluster-enabled").value();
         parts = configuration.text("cluster-shared");
-        configuredPromise = configuration.promise();
-        SharedFile file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
+        chosenPromise = !clustered || configuration.choice(Promise.DIRECTIVE).isChosen() ? configuration.promise() : null;
+        leastPromise = clustered ? configuration.leastPromise() : Promise.OFF;
+        Path nodesFile = Objects.requireNonNull(configuration.path("cluster-config-file"));
+        defaultPromise = new DefaultPromise(clustered && disk.exists(nodesFile));
+        SharedFile file = new SharedFile(disk, nodesFile);
         Content content = new Content(SharedDocument.EMPTY, true);
         SharedDocument changes = SharedDocument.EMPTY;
         StartFailure unreadable = null;
@@ -57,11 +63,12 @@ public final class Sharing {
         }
         failure = unreadable;
         state = new SharedState(file, content, changes, clock, random, log);
-        needed = configuredPromise != Promise.OFF || content.document().entries().stream().anyMatch(Sharing::isAlwaysShared);
+        needed = chosenPromise != Promise.OFF || leastPromise != Promise.OFF
+                || content.document().entries().stream().anyMatch(Sharing::isAlwaysShared);
         if (shares(SharedKind.SETTING)) {
             preset(configuration, log);
         }
-        configuration.promise(SharedPromise.in(document(), configuredPromise), false);
+        configuration.promise(clustered ? SharedPromise.in(document(), this, defaultPromise.atStart()) : Promise.OFF, false);
     }
 
     private void preset(Configuration configuration, NodeLog log) {
@@ -113,9 +120,18 @@ public final class Sharing {
                 && (kind.isAlwaysShared() || (!parts.isEmpty() && Arrays.asList(parts.raw().split(" ")).contains(kind.directive())));
     }
 
-    /** The value of {@code cluster-promise} with which the node has started. */
-    Promise configuredPromise() {
-        return configuredPromise;
+    /** The value of {@code cluster-promise} with which the node has started; null without such a line. */
+    @Nullable Promise chosenPromise() {
+        return chosenPromise;
+    }
+
+    /** The lower bound that the node's configuration file sets. */
+    Promise leastPromise() {
+        return leastPromise;
+    }
+
+    DefaultPromise defaultPromise() {
+        return defaultPromise;
     }
 
     SharedState state() {

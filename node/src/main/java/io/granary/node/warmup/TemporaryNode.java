@@ -1,6 +1,7 @@
 package io.granary.node.warmup;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.config.Promise;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.process.Server;
 import io.granary.node.process.StartFailure;
@@ -24,9 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class TemporaryNode implements Closeable {
 
     private static final List<String> INHERITED = List.of(
-            "cluster-enabled", "cluster-promise", "cluster-write-quorum", "cluster-linearizable-reads", "cluster-replica-exclusion",
-            "cluster-keyspace-events", "notify-keyspace-events", "appendonly", "appendfsync", "maxmemory-policy", "io-transport",
-            "latency-monitor-threshold", "slowlog-log-slower-than", "compression");
+            "cluster-enabled", "cluster-keyspace-events", "notify-keyspace-events", "appendonly", "appendfsync", "maxmemory-policy",
+            "io-transport", "latency-monitor-threshold", "slowlog-log-slower-than", "compression");
     private static final List<String> TLS_FILES = List.of("tls-cert-file", "tls-key-file");
     private static final List<String> TLS_TEXTS = List.of("tls-key-file-pass", "tls-protocols", "tls-ciphers", "tls-ciphersuites");
 
@@ -88,10 +88,10 @@ final class TemporaryNode implements Closeable {
                 // the collector would copy 9 MB of histograms while real clients wait; the AOT cache has the profile of their code
                 "--latency-tracking", "no"));
         for (String name : INHERITED) {
-            String value = Objects.requireNonNull(own.rawValue(name), name);
-            // temporary nodes have no zones
-            words.addAll(List.of("--" + name, !value.equals("zones") ? value : name.equals("cluster-promise") ? "on" : "majority"));
+            words.addAll(List.of("--" + name, Objects.requireNonNull(own.rawValue(name), name)));
         }
+        // temporary nodes have no zones, and nothing to share
+        words.addAll(List.of("--cluster-promise", own.promise() == Promise.OFF ? "off" : "on", "--cluster-shared", ""));
         for (String name : TLS_FILES) {
             Path file = own.path(name);
             words.addAll(List.of("--" + name, file == null ? "" : file.toAbsolutePath().toString()));

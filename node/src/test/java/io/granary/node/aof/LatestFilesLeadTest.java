@@ -39,7 +39,7 @@ class LatestFilesLeadTest {
     @Simulated
     void aNodeReportsTheOffsetOfTheFileThatItLoads() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "no", "--appendfsync", "always",
-                "--cluster-write-quorum", "majority", "--cluster-shared", "", "--save", "3600 1")) {
+                "--cluster-shared", "", "--save", "3600 1")) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
             try (Connection client = Connection.to(primary.port()); Connection ofReplica = Connection.to(replica.port())) {
@@ -106,7 +106,7 @@ class LatestFilesLeadTest {
 
     private static void requireLastWrite(String preamble, String base, int bytesLeft) throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes", "--appendfsync", "always",
-                "--cluster-write-quorum", "majority", "--aof-use-rdb-preamble", preamble)) {
+                "--aof-use-rdb-preamble", preamble)) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
             Path files = cluster.directory().resolve(primary.port() + "/appendonlydir");

@@ -49,7 +49,7 @@ class ConfirmedReadsTest {
     void lead() {
         log.confirmed(true);
         log.activate("b".repeat(40));
-        loop.condition.promises(true, true);
+        loop.condition.linearizable(true);
         loop.lease.unlimited();
         loop.gate.atReplicas(0);
     }
@@ -95,11 +95,9 @@ class ConfirmedReadsTest {
         "SADD {a}set x", "DEL {a}gone", "SET {a}text 2 NX", "SET {a}text 2 IFEQ 0", "LPOP {a}gone", "INCR {a}set",
         "EVAL \"return redis.call('get', '{a}text')\" 0", "MULTI;SADD {a}set x;EXEC"})
     void aWriteWithoutEffectWaitsForWhatItHasFound(String requests) {
-        loop.condition.promises(true, false);
         write("RPUSH {a}gone x");
         writeUnconfirmed("SADD {a}set x\r\nDEL {a}gone\r\nSET {a}text 1");
 
-        assertThat(loop.connect().send("GET {a}text\r\n")).isEqualTo(ONE);
         assertWaitsForReplicas(requests);
     }
 
@@ -173,7 +171,6 @@ class ConfirmedReadsTest {
 
     @Test
     void aFailedTransactionWaitsForTheChangeOfItsWatchedKey() {
-        loop.condition.promises(true, false);
         assertThat(client.send("WATCH a\r\nMULTI\r\nSET b 2\r\n")).isEqualTo("+OK\r\n+OK\r\n+QUEUED\r\n");
         writeUnconfirmed("SET a 1");
         assertWaitsForReplicas("EXEC");
@@ -181,7 +178,6 @@ class ConfirmedReadsTest {
 
     @Test
     void aPopThatTimesOutWaitsForTheRemovalOfTheList() {
-        loop.condition.promises(true, false);
         write("RPUSH a x");
         writeUnconfirmed("DEL a");
         assertThat(client.send("BLPOP a 0\r\n")).isEmpty();
@@ -392,7 +388,6 @@ class ConfirmedReadsTest {
 
     @Test
     void aScriptCannotUseAnUndeclaredKeyThatIsHandedOver() {
-        loop.condition.promises(true, false);
         loop.condition.delays().hold("move", slotOf("a"));
         assertThat(client.send("EVAL \"return redis.call('set', 'a', 1)\" 0\r\n")).startsWith("-TRYAGAIN");
     }

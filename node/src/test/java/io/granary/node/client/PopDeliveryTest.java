@@ -64,13 +64,13 @@ class PopDeliveryTest {
 
     private void configure(String delivery, boolean quorum) throws BadValueException {
         loop.configuration.set(List.of("pop-delivery", delivery), true);
-        loop.condition.promises(quorum, quorum);
+        loop.condition.linearizable(quorum);
         confirm();
     }
 
     /** The replicas and the file take what they may. */
     private void confirm() {
-        loop.gate.atReplicas(loop.condition.writeQuorum() ? log.forReplicas().end() : Long.MAX_VALUE);
+        loop.gate.atReplicas(loop.condition.linearizable() ? log.forReplicas().end() : Long.MAX_VALUE);
         loop.gate.inFile(log.forFiles().end(), Long.MAX_VALUE, true);
         loop.run();
     }

@@ -30,7 +30,7 @@ class WithheldQueueTest {
     void lead() {
         log.confirmed(true);
         log.activate("b".repeat(40));
-        loop.condition.promises(true, true);
+        loop.condition.linearizable(true);
         loop.lease.unlimited();
         loop.gate.atReplicas(0);
     }

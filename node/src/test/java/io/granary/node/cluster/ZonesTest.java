@@ -48,7 +48,7 @@ class ZonesTest {
     @Simulated
     void withAQuorumOfZonesAnOkNeedsAReplicaInAnotherZone() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                1, 1, "--cluster-write-quorum", "zones", "--availability-zone", "eu-1a", "--cluster-node-timeout", "1000")) {
+                1, 1, "--cluster-promise", "zones", "--availability-zone", "eu-1a", "--cluster-node-timeout", "1000")) {
             EmbeddedNode primary = cluster.node(0);
             await().untilAsserted(() -> assertThat(cli(primary, "SET", "a", "1")).contains("NOREPLICAS"));
             move(cluster.node(1), "eu-1b");

@@ -66,7 +66,7 @@ class JsonClientsTest {
     @Test
     void noAcknowledgedChangeIsLost() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                3, 1, "--cluster-node-timeout", "2000", "--cluster-write-quorum", "majority")) {
+                3, 1, "--cluster-node-timeout", "2000")) {
             int port = cluster.node(4).port();
             List<Client> clients = List.of(new Jedis(port), new Lettuce(port), new Spring(port));
             List<Thread> threads = new ArrayList<>();

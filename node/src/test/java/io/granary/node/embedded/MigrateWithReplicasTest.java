@@ -16,7 +16,7 @@ class MigrateWithReplicasTest {
     @Simulated
     void okMeansThatTheReplicaHasTheDeletion() throws IOException {
         try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
-                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"));
+                "--cluster-node-timeout", "2000"));
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             String target = Integer.toString(other.node(0).port());

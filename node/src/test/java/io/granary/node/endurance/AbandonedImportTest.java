@@ -142,7 +142,7 @@ class AbandonedImportTest {
 
     /** The import ends in the replication stream only when the cluster is ok again. With a quorum, R2 would not sync before. */
     private static void restartTargetsShard(String moment, int aloneMs) {
-        try (DurableCluster cluster = new DurableCluster(1000, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no")) {
+        try (DurableCluster cluster = new DurableCluster(1000, "--cluster-promise", "off")) {
             JvmNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitWhole();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");

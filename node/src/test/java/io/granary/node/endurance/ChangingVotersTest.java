@@ -28,7 +28,7 @@ class ChangingVotersTest {
 
     @BeforeEach
     void start() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-require-full-coverage", "no");
         r2 = cluster.newReplica("R2", cluster.p2);
         p4 = cluster.newMember("P4");
         cluster.awaitCountedReplicas();

@@ -250,7 +250,7 @@ class ClusterProblemsTest {
 
     @Simulated
     void aFailoverDelaysWritesWhileTheReplicaLags() {
-        assertThat(primary.accepts("CONFIG", "SET", "cluster-linearizable-reads", "no", "cluster-write-quorum", "no")).isTrue();
+        assertThat(primary.accepts("CLUSTER", "PROMISE", "OFF")).isTrue();
         primary.host().cutTowards(replica.host());
         assertThat(write()).isEqualTo("OK");
         assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();

@@ -52,8 +52,6 @@ record Conditions(
     /** The time of a play also grows with its virtual time, so a short timeout gives more elections for it. */
     private static final List<Integer> TIMEOUTS_MS = List.of(1000, 1000, USUAL_TIMEOUT_MS);
     private static final String DATABASES = "--cluster-databases";
-    private static final String EXCLUSION = "--cluster-replica-exclusion";
-    private static final int PLAYS_PER_EXCLUSION = 3;
     private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_SHORT_TIMEOUT = 3;
     private static final int PLAYS_PER_OPENING = 4;
@@ -68,13 +66,13 @@ record Conditions(
     /** So many primaries that each asks only some voters for promises. The play begins with an election. */
     static Conditions ofManyPrimaries(List<Step> steps) {
         return new Conditions(Course.WITH_FILES, usualVoting(Course.WITH_FILES), MANY_SHARDS, 1, USUAL_TIMEOUT_MS,
-                List.of(EXCLUSION, "yes"), RESTS_MS.getLast(), steps.getFirst());
+                List.of(), RESTS_MS.getLast(), steps.getFirst());
     }
 
     static Conditions random(Course course, List<Step> steps, List<Feature> features, RandomGenerator random) {
         List<String> directives = new ArrayList<>(choose(SCALES, random));
         // some plays with the default settings have no other ones at all
-        boolean plain = course.hasDefaults() && random.nextInt(PLAYS_PER_PLAIN) == 0;
+        boolean plain = course.hasRedisDefaults() && random.nextInt(PLAYS_PER_PLAIN) == 0;
         if (!plain) {
             directives.addAll(choose(CHOICES, random));
         }
@@ -86,10 +84,6 @@ record Conditions(
         }
         if (!plain && features.stream().allMatch(Feature::worksInAnyDatabase) && random.nextBoolean()) {
             directives.addAll(List.of(DATABASES, "2"));
-        }
-        // the other courses may lose a write that has only one copy
-        if (course == Course.WITH_FILES && random.nextInt(PLAYS_PER_EXCLUSION) == 0) {
-            directives.addAll(List.of(EXCLUSION, "yes"));
         }
         Voting voting = voting(course, random);
         int shards = switch (voting) {
@@ -119,10 +113,6 @@ record Conditions(
     /** The last release cannot count named voters. */
     private static Voting usualVoting(Course course) {
         return VoterChanges.areNamed(false) && course != Course.WITH_LAST_RELEASE ? Voting.NAMED : Voting.OWNERS;
-    }
-
-    boolean excludesReplicas() {
-        return directives.contains(EXCLUSION);
     }
 
     /** The database that the clients use. */

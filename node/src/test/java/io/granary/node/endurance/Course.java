@@ -59,14 +59,14 @@ public enum Course {
     /** All faults, with append-only files but no quorum. No slot moves, because a replica that is down would miss its keys. */
     WITHOUT_QUORUM(REWRITE, BGSAVE, FULL_DISK, SLOW_DISK, KILL, POWER_LOSS, FAILOVER, SHORT_SILENCE, LONG_SILENCE),
 
-    /** The default settings, and one fault at a time. */
-    WITH_DEFAULTS(BGSAVE, KILL, POWER_LOSS, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE),
+    /** Snapshots and asynchronous replication, as Redis has by default, and one fault at a time. */
+    WITH_REDIS_DEFAULTS(BGSAVE, KILL, POWER_LOSS, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE),
 
     /** What operators do while all is well. Some clients notice nothing. */
     PLANNED(REWRITE, BGSAVE, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK),
 
-    /** The same with the default settings, and nodes join and leave. */
-    PLANNED_WITH_DEFAULTS(PLANNED, JOIN, LEAVE);
+    /** The same with the defaults of Redis, and nodes join and leave. */
+    PLANNED_WITH_REDIS_DEFAULTS(PLANNED, JOIN, LEAVE);
 
     @SuppressWarnings("ImmutableEnumChecker") // only the constructors change it
     private final Set<Step.Kind> steps = EnumSet.noneOf(Step.Kind.class);
@@ -91,7 +91,7 @@ public enum Course {
             all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, REJECTION, SPLIT, LOST_MACHINE, LAG,
                     FORCED_FAILOVER));
         }
-        if (steps.contains(POWER_LOSS) && !hasDefaults()) {
+        if (steps.contains(POWER_LOSS) && !hasRedisDefaults()) {
             all.add(BLACKOUT);
         }
         if (steps.contains(LEAVE)) {
@@ -102,33 +102,34 @@ public enum Course {
     }
 
     boolean isPlanned() {
-        return this == PLANNED || this == PLANNED_WITH_DEFAULTS;
+        return this == PLANNED || this == PLANNED_WITH_REDIS_DEFAULTS;
     }
 
-    boolean hasDefaults() {
-        return this == WITH_DEFAULTS || this == PLANNED_WITH_DEFAULTS;
+    boolean hasRedisDefaults() {
+        return this == WITH_REDIS_DEFAULTS || this == PLANNED_WITH_REDIS_DEFAULTS;
     }
 
     boolean hasQuorum() {
-        return !hasDefaults() && this != WITHOUT_QUORUM;
+        return !hasRedisDefaults() && this != WITHOUT_QUORUM;
     }
 
     /** Whether a node that ends loses writes that only the other nodes of its shard can bring back. */
     boolean reliesOnMemory() {
-        return this == WITHOUT_FILES || this == WITH_DEFAULTS;
+        return this == WITHOUT_FILES || this == WITH_REDIS_DEFAULTS;
     }
 
     /** Which writes the cluster has to keep. */
     Safety safety() {
-        return this == WITH_DEFAULTS ? Safety.ON_ALL_NODES : this == WITHOUT_QUORUM ? Safety.ON_ALL_DISKS : Safety.ACKNOWLEDGED;
+        return this == WITH_REDIS_DEFAULTS ? Safety.ON_ALL_NODES : this == WITHOUT_QUORUM ? Safety.ON_ALL_DISKS : Safety.ACKNOWLEDGED;
     }
 
     List<String> directives() {
-        if (hasDefaults()) {
-            // an embedded node has other values than a server
-            return List.of("--save", "3600 1 300 100 60 10000", "--repl-diskless-sync-delay", "5");
+        if (hasRedisDefaults()) {
+            return List.of("--save", "3600 1 300 100 60 10000", "--repl-diskless-sync-delay", "5", "--appendonly", "no",
+                    "--cluster-promise", "off");
         }
-        return hasQuorum() ? List.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority")
-                : List.of("--appendonly", "yes");
+        // an embedded node has no files by default
+        return hasQuorum() ? List.of("--appendonly", "yes")
+                : List.of("--appendonly", "yes", "--appendfsync", "everysec", "--cluster-promise", "off");
     }
 }

@@ -75,8 +75,8 @@ final class Director {
     }
 
     private boolean isAlone(Step.Kind kind) {
-        return (course == Course.WITH_DEFAULTS && kind.isFault())
-                || (kind == Step.Kind.LOST_MACHINE && cluster.conditions().excludesReplicas());
+        return (course == Course.WITH_REDIS_DEFAULTS && kind.isFault())
+                || (kind == Step.Kind.LOST_MACHINE && course == Course.WITH_FILES);
     }
 
     /** Waits for the moment of a simulated step, and returns its node. */
@@ -168,7 +168,8 @@ final class Director {
 
     private void loseMachine(int port) {
         LostMachine machine = new LostMachine(cluster, silences);
-        if (cluster.conditions().excludesReplicas()) {
+        // the other courses may lose a write that has only one copy
+        if (course == Course.WITH_FILES) {
             turns.awaitEarlierOrders();
             machine.untilAllShardsWrite(withRoleFor(Step.Kind.LOST_MACHINE, port));
         } else {

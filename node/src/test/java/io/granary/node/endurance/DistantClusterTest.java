@@ -81,7 +81,7 @@ final class DistantClusterTest {
 
     @Simulated
     void aSlotMovesBackWhileItsFirstMigrationIsStillClosing() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-promise", "off");
         cluster.awaitCountedReplicas();
         assertThat(cluster.p1.ask("INCR", "{b}")).isEqualTo("1");
         // the target confirms its claim with this voter, or with the source
@@ -101,7 +101,7 @@ final class DistantClusterTest {
     /** The other primaries answer each ping, but cannot store the new epoch that their pledges need. */
     @Simulated
     void theClusterStateIsNotOkWhileRequestsAreRefusedForLackOfALease() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-promise", "off");
         JvmNode primary = cluster.p1;
         List<JvmNode> voters = List.of(cluster.p2, cluster.p3);
         voters.forEach(voter -> voter.disk().full(true));

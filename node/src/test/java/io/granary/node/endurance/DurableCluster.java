@@ -44,8 +44,7 @@ final class DurableCluster extends JvmCluster {
 
     DurableCluster(int shards, int nodeTimeoutMs, String... further) {
         super(WAIT_MS);
-        directives = Stream.concat(Stream.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
-                "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
+        directives = Stream.concat(Stream.of("--appendonly", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
                 "--repl-backlog-size", "16kb", "--enable-debug-command", "yes", "--logfile", "log"), Stream.of(further)).toList();
         IntStream.rangeClosed(1, shards).forEach(number -> newNode("P" + number));
         form(shards);

@@ -68,7 +68,7 @@ record FinalChecks(PlayCluster cluster) {
             return null;
         }
         List<Content> before = contentOfPrimaries();
-        if (course.hasDefaults()) {
+        if (course.hasRedisDefaults()) {
             cluster.forAllMembers(FinalChecks::save);
         } else if (!course.hasQuorum()) {
             Pause.ms(SYNCED_MS);

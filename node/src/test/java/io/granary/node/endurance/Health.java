@@ -24,12 +24,12 @@ record Health(List<Integer> ports) {
         return isInStep((counted, online) -> zones && online > 0 ? counted > 0 : counted.equals(online));
     }
 
-    /** As {@link #isInStep}, but one counted replica is enough. With {@code cluster-write-quorum zones}, some replicas never count. */
+    /** As {@link #isInStep}, but one counted replica is enough. With {@code cluster-promise zones}, some replicas never count. */
     boolean isReplaceable() {
         return isInStep((counted, _) -> counted > 0);
     }
 
-    /** Whether the node has {@code cluster-write-quorum zones}. */
+    /** Whether the node has {@code cluster-promise zones}. */
     static boolean needsZones(int port) {
         return tryAsk(port, "INFO", "promise").contains("write_quorum:zones");
     }

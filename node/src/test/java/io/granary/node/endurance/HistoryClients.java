@@ -21,7 +21,7 @@ final class HistoryClients {
     private static final int REST_MS_MAX = 300;
 
     private final DurableCluster cluster;
-    private final Feature histories = Features.histories(true).getFirst();
+    private final Feature histories = Features.histories().getFirst();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<Throwable> failures = new ArrayList<>();
     private volatile boolean over;

@@ -26,7 +26,7 @@ class InSyncPolicyTest {
     private KeyWriters writers;
 
     private void start(int nodeTimeoutMs, String... ofReplica) throws IOException {
-        cluster = new DurableCluster(nodeTimeoutMs, "--cluster-replica-exclusion", "yes");
+        cluster = new DurableCluster(nodeTimeoutMs);
         p1 = cluster.p1;
         r1 = cluster.newMember("R1", ofReplica);
         cluster.follow(r1, p1);
@@ -231,9 +231,8 @@ class InSyncPolicyTest {
     }
 
     @Simulated
-    void withoutExclusionAReplicaThatMustNotFailOverStandsInForAHangingOne() throws IOException {
+    void aReplicaThatMustNotFailOverStandsInForAHangingOne() throws IOException {
         start(DEFAULT_TIMEOUT_MS);
-        assertThat(p1.accepts("CONFIG", "SET", "cluster-replica-exclusion", "no")).isTrue();
         JvmNode eligible = cluster.newReplica("R1b", p1);
         cluster.awaitCountedReplicas();
         assertThat(r1.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();

@@ -69,7 +69,7 @@ class InterruptedKeyMoveTest {
 
     @Simulated
     void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMovedWithoutAWriteQuorum() throws IOException {
-        start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        start("--cluster-promise", "off");
         tryToDeleteAKeyThatIsOnBothSides();
     }
 

@@ -100,7 +100,7 @@ class LoadingReplicaTest {
     void itDoesNotLeadIfTheLoadFailsBeforeTheVotesArrive() {
         valueBytes = 20_000;
         beginFirstLoad("--appendonly", "no", "--rdbcompression", "no", "--key-load-delay", "300000",
-                "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no", "--cluster-replica-validity-factor", "0");
+                "--cluster-promise", "off", "--cluster-replica-validity-factor", "0");
         cluster.p2.pauseWhile(() -> {
             primary.kill();
             assertThatNoException().isThrownBy(this::emptyTheReceivedFile);

@@ -42,7 +42,7 @@ record LostMachine(PlayCluster cluster, Silences silences) {
 
     /**
      * Cuts off the machine of a primary until each shard has taken a write. No other step may run. Throws an exception if the cluster
-     * does not go on although {@code cluster-replica-exclusion} promises that.
+     * does not go on although it may exclude a replica.
      */
     void untilAllShardsWrite(int primary) {
         List<Shard> shards = cluster.runningViews().filter(view -> !view.ownedBy(view.myself()).isEmpty()).map(this::shardOf).toList();

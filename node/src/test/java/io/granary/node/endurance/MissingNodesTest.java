@@ -31,7 +31,7 @@ class MissingNodesTest {
 
     private void start(String... directives) {
         cluster = new DurableCluster(NODE_TIMEOUT_MS, Stream.concat(
-                Stream.of("--cluster-replica-exclusion", "yes", "--repl-diskless-sync-delay", "0"), Stream.of(directives))
+                Stream.of("--repl-diskless-sync-delay", "0"), Stream.of(directives))
                 .toArray(String[]::new));
         p1 = cluster.p1;
         r1 = cluster.newReplica("R1", p1);

@@ -30,7 +30,7 @@ class OlderFolderTest {
 
     /** Returns the replica of P1. */
     private JvmNode startWithReplica() {
-        start("--cluster-replica-exclusion", "yes");
+        start();
         JvmNode replica = cluster.newReplica("R1", p1);
         write("old");
         return replica;
@@ -59,7 +59,7 @@ class OlderFolderTest {
     /** After a crash, the files of a new replica count only if its nodes file says that the first sync is over. */
     @Simulated(seeds = 3)
     void aPrimaryWithoutDataFollowsAReplicaThatCrashedJustAfterItsFirstConfirmation() throws IOException {
-        start("--cluster-replica-exclusion", "yes", "--repl-diskless-sync-delay", "0");
+        start("--repl-diskless-sync-delay", "0");
         JvmNode r1 = cluster.newMember("R1");
         try (Connection client = Connection.to(p1.port())) {
             assertThat(client.ask("SET", "{b}", "old").text()).isEqualTo("OK");
@@ -117,7 +117,7 @@ class OlderFolderTest {
 
     @Simulated
     void aPrimaryWaitsForAReplicaThatItsSnapshotDoesNotKnow() {
-        start("--cluster-replica-exclusion", "yes");
+        start();
         write("old");
         FolderCopy snapshot = coldSnapshot();
         JvmNode r1 = cluster.newReplica("R1", p1);
@@ -182,7 +182,7 @@ class OlderFolderTest {
 
     @Simulated
     void aSnapshotFromBeforeThePromiseReplacesNothing() {
-        start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        start("--cluster-promise", "off");
         JvmNode r1 = cluster.newReplica("R1", p1);
         cluster.await("P1 takes a write", () -> cluster.isWhole() && p1.accepts("SET", "{b}", "old"));
         // a replica refuses to shut down while it writes its first append-only file

@@ -20,7 +20,7 @@ class OlderNodesFileTest {
 
     @BeforeEach
     void start() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-replica-exclusion", "yes");
+        cluster = new DurableCluster(NODE_TIMEOUT_MS);
         r1 = cluster.newReplica("R1", cluster.p1);
         write("old");
     }

@@ -67,7 +67,7 @@ class PartitionedKeyMoveTest {
 
     @Swept(cases = 3)
     void withAWriteQuorum() throws IOException {
-        start("--cluster-replica-exclusion", "yes");
+        start();
         writers.trickle();
         sweep(List.of(move::opens, () -> move.moves(10), () -> move.moves(Integer.MAX_VALUE), this::targetCloses, this::sourceCloses));
     }
@@ -75,7 +75,7 @@ class PartitionedKeyMoveTest {
     /** A failover may lose the writes that a primary makes in a minority, so the keys move before the partition. */
     @Swept(cases = 3)
     void withAsynchronousReplication() throws IOException {
-        start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no", "--cluster-replica-validity-factor", "0");
+        start("--cluster-promise", "off", "--cluster-replica-validity-factor", "0");
         assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
         sweep(List.of(this::targetCloses, this::sourceCloses));
     }

@@ -20,7 +20,7 @@ class PlannedFailoverLatencyTest {
 
     @Simulated
     void noWriteWaitsForATick() {
-        try (DurableCluster cluster = new DurableCluster(5000, "--cluster-replica-exclusion", "yes", "--appendfsync", "everysec")) {
+        try (DurableCluster cluster = new DurableCluster(5000, "--appendfsync", "everysec")) {
             List<JvmNode> shard = List.of(cluster.p1, cluster.newReplica("R1", cluster.p1));
             Simulation.useFastMachines();
             List<Long> latenciesMs = new ArrayList<>();

@@ -32,8 +32,8 @@ public final class Plays {
     private static final int SEEDS_OF_SOAK = 20;
     /** Coprime with the numbers by which a seed chooses its test and its course. */
     private static final int SEEDS_PER_PREEMPTION_CYCLE = 7;
-    private static final List<Course> OF_PRODUCTION = List.of(Course.WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM,
-            Course.WITH_CHANGING_NODES, Course.PLANNED_WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM, Course.WITH_FILES,
+    private static final List<Course> OF_PRODUCTION = List.of(Course.WITH_REDIS_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM,
+            Course.WITH_CHANGING_NODES, Course.PLANNED_WITH_REDIS_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM, Course.WITH_FILES,
             Course.WITHOUT_FILES);
 
     private Plays() {}
@@ -68,7 +68,7 @@ public final class Plays {
     static void simulateManyPrimaries(Path folder) throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         List<Step> steps = Step.simulatedSequence(random, Course.WITH_FILES.simulatedSteps(), STEPS_OF_MANY_PRIMARIES);
-        requireNone(ClusterStory.play(folder, Conditions.ofManyPrimaries(steps), Features.histories(true), Simulation.steps(steps)));
+        requireNone(ClusterStory.play(folder, Conditions.ofManyPrimaries(steps), Features.histories(), Simulation.steps(steps)));
     }
 
     /** The other plays keep the timing of an idle machine, in which a node takes its steps without a gap. */

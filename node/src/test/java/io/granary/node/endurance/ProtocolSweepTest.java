@@ -89,7 +89,7 @@ class ProtocolSweepTest {
     @Swept(cases = 2)
     @Tag("system")
     void exclusion() throws IOException {
-        start("--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
+        start("--cluster-require-full-coverage", "no");
         sweep(p1, r1, cluster.p2)
                 .after(() -> cluster.isolate(r1, cluster.p3))
                 .step("P1 goes on alone", p1::writesAlone)
@@ -105,7 +105,7 @@ class ProtocolSweepTest {
     @Swept
     @Tag("system")
     void exclusionAgainstElection() throws IOException {
-        start("--cluster-replica-exclusion", "yes");
+        start();
         sweep(p1, r1, cluster.p2)
                 .after(() -> cluster.isolate(p1))
                 .step("P1 reaches the voters", () -> {

@@ -40,7 +40,7 @@ class QuorumOnDiskTest {
     @BeforeEach
     void start() {
         cluster = JvmCluster.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always",
-                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
+                "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
         primary = node(3300, 0);
         replica = node(3300, 1);
         client = Connection.raw(primary.port());

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
-/** What clients and operators see of {@code cluster-replica-exclusion}. P1 has the slot of the tag {b}, and R1 is its replica. */
+/** What clients and operators see of the exclusion of replicas. P1 has the slot of the tag {b}, and R1 is its replica. */
 @Tag("system")
 class ReplicaExclusionTest {
 
@@ -29,7 +29,7 @@ class ReplicaExclusionTest {
 
     @BeforeEach
     void start() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-replica-exclusion", "yes");
+        cluster = new DurableCluster(NODE_TIMEOUT_MS);
         p1 = cluster.p1;
         r1 = cluster.newReplica("R1", p1);
         cluster.awaitCountedReplicas();
@@ -149,7 +149,7 @@ class ReplicaExclusionTest {
             assertThat(node.accepts("CONFIG", "SET", "availability-zone", node.toString())).isTrue();
         }
         cluster.await("P1 knows the zones", () -> p1.view().replicasOf(p1.id()).stream().noneMatch(node -> node.zone().isEmpty()));
-        assertThat(p1.accepts("CONFIG", "SET", "cluster-write-quorum", "zones")).isTrue();
+        assertThat(p1.accepts("CLUSTER", "PROMISE", "ZONES")).isTrue();
         cluster.awaitCountedReplicas();
 
         cluster.isolate(r1);

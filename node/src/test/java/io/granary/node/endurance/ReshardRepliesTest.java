@@ -26,7 +26,7 @@ class ReshardRepliesTest {
 
     @Simulated(seeds = 2)
     void eachReplyIsRightWithAsynchronousReplication() {
-        moveThereAndBack("--io-threads", "3", "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no", "--appendonly", "no");
+        moveThereAndBack("--io-threads", "3", "--cluster-promise", "off", "--appendonly", "no");
     }
 
     private static void moveThereAndBack(String... directives) {

@@ -18,7 +18,7 @@ class ReturningReplicaTest {
     /** Until the first acknowledgement after a snapshot, the primary sends nothing. So the replica's machine does not reset the link. */
     @Simulated
     void theWriteQuorumCountsOnlyTheLatestLinkOfAReplica() {
-        ClusterPlan plan = ClusterPlan.of(1, 1, "--cluster-write-quorum", "majority", "--logfile", "log");
+        ClusterPlan plan = ClusterPlan.of(1, 1, "--logfile", "log");
         try (JvmCluster cluster = JvmCluster.start(plan); Connection client = Connection.raw(cluster.node(0).port())) {
             JvmNode replica = cluster.node(1);
             replica.kill(false);

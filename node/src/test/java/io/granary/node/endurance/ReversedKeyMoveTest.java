@@ -33,16 +33,15 @@ class ReversedKeyMoveTest {
     private JvmNode p1;
     private JvmNode p2;
 
-    private void start(String quorum) {
-        form(quorum);
+    private void start(String promise) {
+        form(promise);
         cluster.newReplica("R1", p1);
         cluster.newReplica("R2", p2);
         moveHalf();
     }
 
-    private void form(String quorum) {
-        cluster = new DurableCluster(
-                Sweep.NODE_TIMEOUT_MS, "--cluster-write-quorum", quorum, "--cluster-linearizable-reads", "no", "--cluster-databases", "2");
+    private void form(String promise) {
+        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, "--cluster-promise", promise, "--cluster-databases", "2");
         p1 = cluster.p1;
         p2 = cluster.p2;
     }
@@ -61,13 +60,13 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theSourceGetsItsKeysBack() throws IOException {
-        start("no");
+        start("off");
         fix(p1, p2, MOVED);
     }
 
     @Simulated
     void theTargetTakesTheSlotBeforeAProtectedKey() throws IOException {
-        start("no");
+        start("off");
         assertThat(p1.ask("BLESS", "SET", LEFT, "NO-EVICT")).isEqualTo("1");
         fix(p2, p1, LEFT);
         assertThat(p2.ask("BLESS", "CLEAR", LEFT, "NO-EVICT")).isEqualTo("1");
@@ -75,25 +74,25 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theSourceGetsItsKeysBackWithAWriteQuorum() throws IOException {
-        start("majority");
+        start("on");
         fix(p1, p2, MOVED);
     }
 
     @Simulated
     void theTargetTakesTheSlotBeforeItsKeys() throws IOException {
-        start("no");
+        start("off");
         fix(p2, p1, LEFT);
     }
 
     @Simulated
     void theTargetTakesTheSlotBeforeItsKeysWithAWriteQuorum() throws IOException {
-        start("majority");
+        start("on");
         fix(p2, p1, LEFT);
     }
 
     @Simulated
     void theSuccessorOfTheNewOwnerStillKnowsWhereTheOtherKeysAre() throws IOException {
-        start("majority");
+        start("on");
         JvmNode r2 = cluster.replicaOf(p2);
         assign(p2, p1, LEFT);
         p2.kill(false);
@@ -108,7 +107,7 @@ class ReversedKeyMoveTest {
     /** No node repeats the request that has closed a slot, and an open slot would refuse writes after the next failover. */
     @Simulated
     void aCancelledSlotStaysClosedAfterAPowerCut() throws IOException {
-        start("majority");
+        start("on");
         fix(p1, p2, MOVED);
         assertThat(new KeyByKeyMove(cluster, p1, p2).opens()).isTrue();
         tell(p2, MOVED, "SETSLOT", NUMBER, "STABLE");
@@ -123,7 +122,7 @@ class ReversedKeyMoveTest {
     /** The client has got its redirect before the repair began. */
     @Simulated
     void aLateClientDoesNotCreateAKeyThatHasReturned() throws IOException {
-        start("no");
+        start("off");
         assign(p1, p2, MOVED);
         send(p2, p1, MOVED);
         assertThat(asking(p2, "INCR", MOVED)).startsWith("MOVED ");
@@ -132,7 +131,7 @@ class ReversedKeyMoveTest {
     /** The client has got its redirect before the operator cancelled the migration. */
     @Simulated
     void aLateClientCreatesNoKeyAtTheTargetOfACancelledMigration() {
-        form("no");
+        form("off");
         assertThat(new KeyByKeyMove(cluster, p1, p2).opens()).isTrue();
         assertThat(p1.ask("INCR", MOVED)).startsWith("ASK ");
         assertThat(p1.accepts("CLUSTER", "SETSLOT", NUMBER, "STABLE")).isTrue();
@@ -142,7 +141,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aLateClientCreatesNoKeyAtATargetWhoseLastKeyWasDeleted() {
-        start("no");
+        start("off");
         tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
         assertThat(asking(p2, "DEL", MOVED)).isEqualTo("1");
         cluster.await("P1 closes the slot", () -> p1.view().settled());
@@ -151,7 +150,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theSourceAwaitsTheKeysOfATargetThatOnlyItCannotReach() throws IOException {
-        start("no");
+        start("off");
         separatePrimaries();
         assign(p1, p2, MOVED);
         healPrimaries();
@@ -160,7 +159,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theTargetAwaitsTheKeysOfASourceThatOnlyItCannotReach() throws IOException {
-        start("no");
+        start("off");
         separatePrimaries();
         assign(p2, p1, LEFT);
         healPrimaries();
@@ -169,7 +168,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theSourceAwaitsTheKeysOfAFailedTargetThatHasAReplica() throws IOException {
-        start("no");
+        start("off");
         JvmNode r2 = cluster.replicaOf(p2);
         assertThat(r2.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
         p2.kill(false);
@@ -182,7 +181,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aSourceThatCannotLogInAtTheTargetRefusesToCloseTheSlot() throws IOException {
-        form("no");
+        form("off");
         moveHalf();
         setLogin(p1, "nobody", "wrong");
         assertThat(p1.ask("CLUSTER", "SETSLOT", NUMBER, "STABLE")).startsWith("ERR ").contains("WRONGPASS", "masterauth");
@@ -193,7 +192,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aTargetThatCannotLogInAtTheSourceAwaitsItsKeys() throws IOException {
-        form("no");
+        form("off");
         moveHalf();
         setLogin(p2, "nobody", "wrong");
         assign(p2, p1, LEFT);
@@ -219,7 +218,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theHolderAcceptsNewKeysAgainAfterARestartOfTheOwner() throws IOException {
-        form("no");
+        form("off");
         moveHalf();
         returnOneOfTwoKeys();
         p1.kill(false);
@@ -229,7 +228,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theHolderAcceptsNewKeysAgainAfterAFailoverOfTheOwner() throws IOException {
-        start("no");
+        start("off");
         returnOneOfTwoKeys();
         p1.kill(false);
         awaitNewKeyAtTarget();
@@ -237,7 +236,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aRefusedKeyDoesNotReverseAMigration() {
-        start("no");
+        start("off");
         assertThat(p2.ask("MIGRATE", "127.0.0.1", Integer.toString(p1.port()), MOVED, "0", "60000")).contains("ASK ");
         awaitNewKeyAtTarget();
     }
@@ -265,14 +264,14 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aSourceThatHasClosedTheSlotKeepsItsKeys() throws IOException {
-        start("no");
+        start("off");
         closeAtSource();
         fix(p2, p1, LEFT);
     }
 
     @Simulated
     void aSourceThatHasClosedTheSlotKeepsItsKeysIfItIsTheFirstSlotOfTheTarget() throws IOException {
-        form("majority");
+        form("on");
         p2 = cluster.newMember("P4");
         cluster.newReplica("R4", p2);
         moveHalf();
@@ -285,7 +284,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aTargetClaimsItsFirstSlotAlthoughItsReplicaHasFailed() throws IOException {
-        form("majority");
+        form("on");
         p2 = cluster.newMember("P4");
         cluster.newReplica("R4", p2);
         moveHalf();
@@ -298,7 +297,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aRestartOfTheTargetDoesNotAnnounceItsWithheldClaim() throws IOException {
-        form("no");
+        form("off");
         moveHalf();
         closeAtSource();
         tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
@@ -330,7 +329,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aSuccessorDoesNotInheritTheClaimWithoutTheOpenSlot() throws IOException {
-        start("majority");
+        start("on");
         JvmNode r2 = cluster.replicaOf(p2);
         tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
         assertThat(r2.accepts("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")).isTrue();
@@ -345,7 +344,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void theOwnerAwaitsKeysOfOtherDatabasesWhileTheHolderHasClosedTheSlot() throws IOException {
-        start("no");
+        start("off");
         try (Connection client = Connection.to(p2.port())) {
             client.ask("SELECT", "1");
             client.ask("ASKING");
@@ -365,7 +364,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void aReversedMigrationCanBeResumed() {
-        start("no");
+        start("off");
         tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
         assertThat(p1.ask("SET", "{b}new", "1")).startsWith("TRYAGAIN ");
         assertThat(p1.ask("EVAL", "return redis.call('INCR', '" + MOVED + "')", "1", LEFT)).startsWith("TRYAGAIN ");
@@ -380,7 +379,7 @@ class ReversedKeyMoveTest {
 
     @Simulated
     void onlyTheOperatorGivesUpTheKeysOfAFailedTarget() {
-        start("no");
+        start("off");
         tell(p1, MOVED, "SETSLOT", NUMBER, "STABLE");
         List<JvmNode> shard = List.of(p2, cluster.replicaOf(p2));
         DurableCluster.fail(shard, false);

@@ -2,7 +2,6 @@ package io.granary.node.endurance;
 
 import io.granary.node.trial.JvmNode;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** The clusters that need named voters for a failover. Their first three nodes vote. */
 enum Shape {
@@ -16,10 +15,8 @@ enum Shape {
 
     private static final int VOTERS = 3;
 
-    /** Starts a cluster that also excludes silent replicas, as the promise does. */
     DurableCluster start(int nodeTimeoutMs, String... further) {
-        DurableCluster cluster = new DurableCluster(this == TWO_SHARDS ? 2 : 1, nodeTimeoutMs,
-                Stream.concat(Stream.of("--cluster-replica-exclusion", "yes"), Stream.of(further)).toArray(String[]::new));
+        DurableCluster cluster = new DurableCluster(this == TWO_SHARDS ? 2 : 1, nodeTimeoutMs, further);
         cluster.newReplica("R1", cluster.p1);
         switch (this) {
             case ONE_SHARD -> cluster.newReplica("R2", cluster.p1);

@@ -142,7 +142,7 @@ final class Silences {
     private void forceNow(int replica, Silence silence) {
         List<Integer> shard = cluster.shardOfNode(replica);
         // with a quorum, one of two replicas may lack an acknowledged write, and so may one that is excluded
-        boolean mayLack = (cluster.conditions().course().hasQuorum() && shard.size() > 2) || cluster.conditions().excludesReplicas();
+        boolean mayLack = cluster.conditions().course().hasQuorum();
         if (shard.size() < 2 || shard.getFirst() == replica || mayLack) {
             return;
         }

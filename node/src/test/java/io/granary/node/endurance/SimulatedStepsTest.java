@@ -44,7 +44,7 @@ class SimulatedStepsTest {
     @Simulated
     @Tag("soak")
     void aClusterKeepsItsWritesWhileNodesChange(@TempDir Path folder) throws IOException {
-        Plays.simulateCluster(folder, Course.WITH_CHANGING_NODES, _ -> Features.histories(true));
+        Plays.simulateCluster(folder, Course.WITH_CHANGING_NODES, _ -> Features.histories());
     }
 
     @Simulated
@@ -82,7 +82,7 @@ class SimulatedStepsTest {
     @Simulated
     @Tag("system")
     void theRepliesOfAClusterAreLinearizable(@TempDir Path folder) throws IOException {
-        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.histories(Simulation.seed() % 2 != 0));
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.histories());
     }
 
     @Simulated

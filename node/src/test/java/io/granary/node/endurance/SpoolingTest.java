@@ -27,7 +27,7 @@ class SpoolingTest {
 
     @BeforeEach
     void start() {
-        cluster = new DurableCluster(600_000, "--appendonly", "no", "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no",
+        cluster = new DurableCluster(600_000, "--appendonly", "no", "--cluster-promise", "off",
                 "--rdbcompression", "no", "--repl-timeout", "600");
         primary = cluster.p1;
         replica = cluster.newReplica("R1", primary);

@@ -184,7 +184,7 @@ class TwoOfThreeTest {
     }
 
     private void startWithoutQuorum(Shape shape) throws IOException {
-        start(shape, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        start(shape, "--cluster-promise", "off");
         cluster.awaitEqualReplicas();
         Pause.ms(NODE_TIMEOUT_MS);
     }

@@ -37,7 +37,7 @@ class LaterHistoryTest {
 
     private void requireLastWrite(boolean bothCrash) throws IOException {
         try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, "--appendonly", "yes",
-                "--appendfsync", "always", "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"))) {
+                "--appendfsync", "always", "--cluster-node-timeout", "2000"))) {
             JvmNode old = cluster.node(0);
             JvmNode successor = cluster.node(3);
             set(old, "first");

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.node.trial.JvmCluster;
@@ -22,7 +21,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** What clients read with {@code cluster-linearizable-reads} while the network is cut. */
+/** What clients read with strong consistency while the network is cut. */
 class LinearizableReadsTest {
 
     private static final int REPLY_MS_MAX = 60_000;
@@ -37,7 +36,7 @@ class LinearizableReadsTest {
     @BeforeEach
     void start() {
         cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
-                "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", "2000"));
+                "--min-replicas-to-write", "1", "--min-replicas-max-lag", "600", "--cluster-node-timeout", "2000"));
         primary = cluster.node(0);
         other = cluster.node(1);
         replica = cluster.node(3);
@@ -218,16 +217,5 @@ class LinearizableReadsTest {
         cluster.heal();
         await().until(() -> ask(primary, "GET", key).startsWith("ASK"));
         assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "STABLE")).isEqualTo("OK");
-    }
-
-    @Simulated
-    void theDirectiveNeedsAQuorum() {
-        String needs = "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
-
-        assertThat(ask(primary, "CONFIG", "SET", "cluster-write-quorum", "no")).endsWith(needs);
-        assertThat(ask(primary, "CONFIG", "SET", "cluster-write-quorum", "no", "cluster-linearizable-reads", "no")).isEqualTo("OK");
-        assertThat(ask(primary, "CONFIG", "SET", "cluster-linearizable-reads", "yes")).endsWith(needs);
-        assertThat(ask(primary, "CONFIG", "SET", "cluster-linearizable-reads", "yes", "cluster-write-quorum", "majority")).isEqualTo("OK");
-        assertThatThrownBy(() -> EmbeddedCluster.start(1, "--cluster-linearizable-reads", "yes")).hasStackTraceContaining(needs);
     }
 }

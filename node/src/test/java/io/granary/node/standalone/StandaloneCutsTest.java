@@ -39,7 +39,7 @@ class StandaloneCutsTest {
     @BeforeEach
     void start() {
         cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
-                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"));
+                "--cluster-node-timeout", "2000"));
         owner = cluster.node(0);
         await().atMost(PATIENCE).until(() -> !cluster.node(3).embedded().awaitsWriteQuorumOf(owner.embedded()));
         cluster.nodes().forEach(node -> ports.put(node, StandalonePorts.open(node.embedded())));

@@ -48,7 +48,7 @@ class StandaloneMoveTest {
 
     @BeforeAll
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-write-quorum", "majority");
+        cluster = EmbeddedCluster.startWithReplicas(3, 1);
         changes = new OwnerChanges(cluster);
         cluster.nodes().forEach(node -> ports.add(StandalonePorts.open(node)));
     }

@@ -86,7 +86,7 @@ class StandaloneTlsTest {
             int port = StandalonePorts.open(two.node(1));
             try (Connection worker = Connection.raw(port)) {
                 assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
-                owner.configure("cluster-write-quorum", "zones");
+                assertThat(owner.cli("CLUSTER", "PROMISE", "ZONES")).isEqualTo("OK");
                 worker.request("RPOP", "jobs");
                 await().until(() -> owner.cli("INFO", "commandstats").contains("cmdstat_rpop"));
 
@@ -94,7 +94,7 @@ class StandaloneTlsTest {
                 assertThat(worker.isSilent(300)).isTrue();
                 await().alias("a client that reconnects goes to another node").untilAsserted(
                         () -> assertThatThrownBy(() -> Connection.raw(port).close()).hasRootCauseInstanceOf(ConnectException.class));
-                owner.configure("cluster-write-quorum", "no");
+                assertThat(owner.cli("CLUSTER", "PROMISE", "OFF")).isEqualTo("OK");
                 shutdown.join();
                 assertThat(worker.rest()).isEqualTo("$4\r\nmail\r\n");
             }

@@ -1,7 +1,6 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.LongSetting;
 import io.granary.node.system.Clock;
 import java.util.ArrayDeque;
@@ -21,10 +20,10 @@ import java.util.function.Predicate;
  * moments until it acknowledges something new:
  * <ul>
  * <li>It is not connected, and its host refuses connections. Or it has announced its shutdown.
- * <li>With {@code cluster-replica-exclusion}: an acknowledgement is outstanding, and the replica is silent on the bus.
- * <li>With {@code cluster-replica-exclusion}: an acknowledgement has been outstanding for a second, for example because the replica
- *     runs a long script or its disk hangs. Only the time counts in which this primary holds its lease. An outage of its own extends the
- *     limit by its length, because TCP's retransmission backoff can delay the connection for as long again.
+ * <li>An acknowledgement is outstanding, and the replica is silent on the bus.
+ * <li>An acknowledgement has been outstanding for a second, for example because the replica runs a long script or its disk hangs. Only the
+ *     time counts in which this primary holds its lease. An outage of its own extends the limit by its length, because TCP's retransmission
+ *     backoff can delay the connection for as long again.
  * </ul>
  *
  * <p>Each of these seconds is extended by the round trip to a distant replica.
@@ -59,7 +58,6 @@ final class ReplicaConfirmations {
     }
 
     private final LongSetting nodeTimeoutMs;
-    private final BooleanSetting exclusion;
     private final Lease lease;
     private final Clock clock;
     private final Map<NodeId, Progress> replicas = new HashMap<>();
@@ -69,9 +67,8 @@ final class ReplicaConfirmations {
     private long stepNanos;
     private long lagNanosMax;
 
-    ReplicaConfirmations(LongSetting nodeTimeoutMs, BooleanSetting exclusion, Lease lease, Clock clock) {
+    ReplicaConfirmations(LongSetting nodeTimeoutMs, Lease lease, Clock clock) {
         this.nodeTimeoutMs = nodeTimeoutMs;
-        this.exclusion = exclusion;
         this.lease = lease;
         this.clock = clock;
     }
@@ -108,11 +105,11 @@ final class ReplicaConfirmations {
         } else if (!progress.unresponsive) {
             if (!progress.outstanding) {
                 progress.outstandingSinceNanos = updatedNanos;
-            } else if (exclusion.value()) {
+            } else {
                 countWait(progress);
             }
             progress.outstanding = true;
-            boolean unreachable = silent && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
+            boolean unreachable = silent && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
             progress.unresponsive = gone || unreachable || progress.outstandingNanos >= lagNanosMax;
         }
     }

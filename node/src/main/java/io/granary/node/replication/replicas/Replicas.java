@@ -59,7 +59,7 @@ public final class Replicas {
     public enum Refused { NONE, MEMBERS, ALL }
 
     /**
-     * What {@code cluster-write-quorum} needs.
+     * What {@code cluster-promise} needs.
      *
      * @param view the cluster; null outside of a cluster
      * @param gate holds back the replies to writes
@@ -403,7 +403,7 @@ public final class Replicas {
     /** Whether CLUSTER SETSLOT belongs into the stream: all replicas understand it, or one that may count for the write quorum. */
     public boolean understandSlots() {
         return allUnderstand(ReplicaCapabilities::movesSlots)
-                || condition.writeQuorum() && Arrays.stream(links.replicas()).anyMatch(link -> link.identity() != null);
+                || condition.linearizable() && Arrays.stream(links.replicas()).anyMatch(link -> link.identity() != null);
     }
 
     /** Sets the listener that may {@link #tell} what a replica must know after its sync. The locks of all slots may be held. */

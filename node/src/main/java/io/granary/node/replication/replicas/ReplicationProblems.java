@@ -126,7 +126,7 @@ public final class ReplicationProblems implements ProblemSource {
                     : shortfall.unconfirmed() && linearizable.getAsBoolean() ? " and the reads of slots with an unconfirmed write" : "";
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
-                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent)
+                    "refuses writes" + reads + ", because " + reason + " (cluster-promise)").with(silent)
                     .endedBy(withoutReplicas(view, silent)));
         } else if (replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
             oneCopy(report, view);
@@ -149,7 +149,7 @@ public final class ReplicationProblems implements ProblemSource {
         }
         List<String> uncounted = view.replicasOf(view.myself().id()).stream().map(NodeView::address).toList();
         String reason = uncounted.isEmpty() ? "it has no replica"
-                : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for cluster-write-quorum";
+                : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for the write quorum";
         report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, uncounted.isEmpty() ? Effect.NONE : Effect.AT_RISK,
                 "has the only copy of new writes, because " + reason).with(uncounted));
     }

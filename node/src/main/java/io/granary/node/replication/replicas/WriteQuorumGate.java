@@ -16,6 +16,7 @@ import io.granary.node.condition.Restriction;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.config.Promise;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.Replication;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the commit offset, up to which enough replicas have the log ({@link StoredQuorum}), to the reply gate while this node is a primary
- * with {@code cluster-write-quorum}. If the replicas make no progress, writes are rejected.
+ * with {@code cluster-promise}. If the replicas make no progress, writes are rejected.
  *
  * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica states in its acknowledgements
  * whether this applies to it, so no reply waits for an fsync that the replica does not do.
@@ -99,8 +100,7 @@ public final class WriteQuorumGate implements QuorumContext {
     /** Since when replies have waited for the same part of the log; 0 if no reply waits. */
     private long stuckSinceNanos;
     private boolean stuck;
-    /** The value of {@code cluster-write-quorum}. The setting itself briefly shows a value that CONFIG SET then rejects. */
-    private volatile String mode = "no";
+    private volatile Promise promise = Promise.OFF;
     private volatile boolean active;
     /** Also false while no replica counts. */
     private volatile boolean delaysReplies;
@@ -126,15 +126,14 @@ public final class WriteQuorumGate implements QuorumContext {
         nodeTimeoutMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
         // a primary may get no lease until its first record is stored, and that may need an exclusion
-        confirmations = new ReplicaConfirmations(nodeTimeoutMs, configuration.flag("cluster-replica-exclusion"),
+        confirmations = new ReplicaConfirmations(nodeTimeoutMs,
                 renew -> gate.get().hasLease(renew) || inSync.get().mandate().stored() == null, clock);
         notices = new CommitNotices(history, stream, clock);
         ChangeListener changed = () -> {
             configure();
             update();
         };
-        configuration.choice("cluster-write-quorum").onChange(changed);
-        configuration.flag("cluster-linearizable-reads").onChange(changed);
+        configuration.choice(Promise.DIRECTIVE).onChange(changed);
         configuration.flag("appendonly").onChange(changed);
         configuration.choice("appendfsync").onChange(changed);
         configuration.flag("no-appendfsync-on-rewrite").onChange(changed);
@@ -171,12 +170,11 @@ public final class WriteQuorumGate implements QuorumContext {
     }
 
     private void configure() {
-        mode = configuration.choice("cluster-write-quorum").value();
-        boolean on = configuration.flag("cluster-enabled").value() && !mode.equals("no");
+        promise = configuration.promiseInForce();
         configuredToSync = configuration.flag("appendonly").value() && configuration.choice("appendfsync").is("always")
                 && !configuration.flag("no-appendfsync-on-rewrite").value();
-        history.confirmed(on);
-        condition.promises(on, configuration.flag("cluster-linearizable-reads").value());
+        history.confirmed(promise != Promise.OFF);
+        condition.linearizable(promise != Promise.OFF);
     }
 
     /** Whether replies to writes wait for the in-sync replicas. */
@@ -238,12 +236,12 @@ public final class WriteQuorumGate implements QuorumContext {
             syncsEachWrite = configuredToSync && (syncsEachWrite || !inSync.get().marked());
             ClusterView now = view.get();
             boolean leads = now != null && now.myself().isPrimary();
-            if (now == null || !leads || mode.equals("no")) {
+            if (now == null || !leads || promise == Promise.OFF) {
                 boolean follows = now != null && !leads;
                 predecessor = follows ? now.myself().primary() : null;
                 end();
                 // the replies of a new primary wait until it knows its in-sync set
-                hold(follows && !mode.equals("no"));
+                hold(follows && promise != Promise.OFF);
                 return;
             }
             if (!active) {
@@ -358,8 +356,8 @@ public final class WriteQuorumGate implements QuorumContext {
             gate.get().lacksReplicas(on);
             condition.restrictions().set(Restriction.NO_QUORUM, on);
             log.warning(!on ? "Enough replicas have the last writes again"
-                    : !countsOtherZones() ? "Writes are refused: too few replicas have the last ones (cluster-write-quorum)"
-                    : "Writes are refused: too few replicas in other availability zones have the last ones (cluster-write-quorum zones)"
+                    : !countsOtherZones() ? "Writes are refused: too few replicas have the last ones (cluster-promise)"
+                    : "Writes are refused: too few replicas in other availability zones have the last ones (cluster-promise zones)"
                             + (zone.isEmpty() ? ". This node has no availability-zone" : ""));
         }
     }
@@ -397,12 +395,7 @@ public final class WriteQuorumGate implements QuorumContext {
 
     @Override
     public boolean countsOtherZones() {
-        return mode.equals("zones");
-    }
-
-    @Override
-    public boolean excludesReplicas() {
-        return configuration.flag("cluster-replica-exclusion").value();
+        return promise == Promise.ZONES;
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** With {@code cluster-write-quorum majority} no acknowledged write is lost: docs/operating/setup.md. */
+/** With {@code cluster-promise} no acknowledged write is lost: docs/operating/setup.md. */
 final class AcknowledgedWrites implements Feature {
 
     private static final int KEYS = 3;

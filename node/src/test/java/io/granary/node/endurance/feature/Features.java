@@ -23,7 +23,6 @@ public final class Features {
     private static final int PLAYS_PER_MOVING_MEMORY = 4;
     private static final int PLAYS_PER_LONG_STRING = 2;
     private static final int PLAYS_PER_COMPRESSION = 2;
-    private static final int PLAYS_PER_PLAIN_READS = 4;
 
     private Features() {}
 
@@ -39,7 +38,7 @@ public final class Features {
                 new ClusterSearch(),
                 new Databases(),
                 new FollowedServer(FollowedServer.LAST),
-                new Histories(true),
+                new Histories(),
                 new MemoryGroups(),
                 new MigratedKeys(),
                 new MovingMemory(Safety.ACKNOWLEDGED),
@@ -82,9 +81,9 @@ public final class Features {
         return List.of(new MemoryShortages(), new VersionedValues(load), new KeysWrittenOnce(load));
     }
 
-    /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
-    public static List<Feature> histories(boolean linearizableReads) {
-        return List.of(new Histories(linearizableReads));
+    /** Only the clients of histories, which then have the whole processor. */
+    public static List<Feature> histories() {
+        return List.of(new Histories());
     }
 
     /**
@@ -98,7 +97,7 @@ public final class Features {
         Collections.shuffle(tags, random);
         Load load = new Load(tags.subList(0, evicts ? 1 : 1 + random.nextInt(tags.size())), safety, evicts);
         List<Feature> chosen = new ArrayList<>(List.of(new VersionedValues(load), new KeysWrittenOnce(load),
-                new ReplacedPrimaries(quorum, quorum && random.nextInt(PLAYS_PER_PLAIN_READS) > 0)));
+                new ReplacedPrimaries(quorum)));
         Stream.of(new ExpiringKeys(load), new Queues(load)).filter(_ -> random.nextBoolean()).forEach(chosen::add);
         if (evicts) {
             chosen.add(new FullCache(load, random));

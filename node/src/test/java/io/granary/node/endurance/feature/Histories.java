@@ -22,8 +22,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
 /**
- * With {@code cluster-write-quorum majority}, the replies to all writes are linearizable, also if a write has changed nothing. With
- * {@code cluster-linearizable-reads yes}, so are the replies to reads. Each client has its own view of the cluster.
+ * With strong consistency, the replies to all reads and writes are linearizable, also if a write has changed nothing. Each client has its
+ * own view of the cluster.
  */
 final class Histories implements Feature {
 
@@ -36,8 +36,6 @@ final class Histories implements Feature {
     /** One of so many reads of a list asks for all elements. */
     private static final int READS_PER_RANGE = 10;
 
-    /** Whether the nodes promise linearizable reads. Otherwise clients read only when all faults are over. */
-    private final boolean reads;
     private final Collection<Operation> history = new ConcurrentLinkedQueue<>();
     private final List<Client> clients = new ArrayList<>();
 
@@ -51,18 +49,12 @@ final class Histories implements Feature {
         WAITS
     }
 
-    Histories(boolean reads) {
-        this.reads = reads;
+    Histories() {
         for (Habit habit : Habit.values()) {
             for (int i = 0; i < CLIENTS_PER_HABIT; i++) {
                 clients.add(new Client(habit, habit + "-" + i));
             }
         }
-    }
-
-    @Override
-    public List<String> directives() {
-        return reads ? List.of("--cluster-linearizable-reads", "yes") : List.of();
     }
 
     @Override
@@ -126,7 +118,7 @@ final class Histories implements Feature {
         public void work(ClusterClient cluster) {
             String tag = TAGS.get(random(TAGS.size()));
             // a write that waits for the lease would keep a client that stays from reading
-            send(cluster, tag, reads && random(4) < (habit == Habit.STAYS ? 3 : 2) ? anyRead(tag) : anyWrite(tag));
+            send(cluster, tag, random(4) < (habit == Habit.STAYS ? 3 : 2) ? anyRead(tag) : anyWrite(tag));
         }
 
         Outcome send(ClusterClient cluster, String tag, CheckedRequest request) {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * With any settings, a primary that has been replaced acknowledges no write. With {@code cluster-linearizable-reads}, it shows no old value
+ * With any settings, a primary that has been replaced acknowledges no write. With strong consistency, it shows no old value
  * either. As soon as another node acknowledges a write to a key, the client asks the former primary of this key, which may be cut off.
  *
  * <p>A primary cannot know whether it has been replaced. So each of these replies also needs a lease, whether or not there is a successor.
@@ -31,21 +31,13 @@ final class ReplacedPrimaries implements ProductionFeature {
 
     private final Leases leases = new Leases();
     private final boolean quorum;
-    private final boolean reads;
     private final Client steady = new Client("successor-0");
     private final Client alert = new Client("successor-1");
     private final Witness reader = new Witness("reader", TIMEOUT);
     private final List<Client> clients = List.of(steady, alert);
 
-    /** @param reads whether reads are linearizable */
-    ReplacedPrimaries(boolean quorum, boolean reads) {
+    ReplacedPrimaries(boolean quorum) {
         this.quorum = quorum;
-        this.reads = reads;
-    }
-
-    @Override
-    public List<String> directives() {
-        return reads ? List.of("--cluster-linearizable-reads", "yes") : List.of();
     }
 
     @Override
@@ -75,7 +67,7 @@ final class ReplacedPrimaries implements ProductionFeature {
     private void readAtLastPrimary() {
         String key = Load.any(alert.keys);
         if (quorum && alert.primaries.containsKey(key)) {
-            send(reader, alert.primaries.get(key), reads && Load.random(2) == 0 ? CheckedRequest.count(key) : CheckedRequest.getEx(key));
+            send(reader, alert.primaries.get(key), Load.random(2) == 0 ? CheckedRequest.count(key) : CheckedRequest.getEx(key));
         }
     }
 
@@ -131,7 +123,7 @@ final class ReplacedPrimaries implements ProductionFeature {
 
         /** The node may serve the key again by now, but only in a later epoch. */
         private void askFormerPrimary(int port, String key, Witness.Report newer) {
-            if (reads) {
+            if (quorum) {
                 Witness.Report read = send(witness, port, CheckedRequest.count(key));
                 if (read.operation().outcome() == Outcome.DONE) {
                     assertThat(number(read.reply())).as("%s after %s", read.operation(), newer.operation())

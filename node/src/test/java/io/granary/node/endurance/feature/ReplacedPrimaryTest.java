@@ -35,30 +35,31 @@ class ReplacedPrimaryTest {
     private final List<Operation> history = new ArrayList<>();
 
     @Simulated
-    void withoutLinearizableReadsOneReadIsStaleAndOneValueVanishes() throws IOException {
-        assertThat(anomalies("no", SURE)).extracting(Anomaly::key, Anomaly::kind)
+    void withoutStrongConsistencyOneReadIsStaleAndOneWriteVanishes() throws IOException {
+        assertThat(anomalies("off", SURE)).extracting(Anomaly::key, Anomaly::kind)
                 .containsExactly(tuple(STALE, Anomaly.Kind.STALE_VALUE), tuple(VANISHING, Anomaly.Kind.STALE_VALUE));
     }
 
     @Simulated
-    void withLinearizableReadsTheSameStepsShowNoAnomaly() throws IOException {
-        assertThat(anomalies("yes", BRIEF)).isEmpty();
+    void withStrongConsistencyTheSameStepsShowNoAnomaly() throws IOException {
+        assertThat(anomalies("on", BRIEF)).isEmpty();
     }
 
-    private List<Anomaly> anomalies(String linearizable, Duration readTimeout) throws IOException {
-        ClusterPlan plan = ClusterPlan.of(3, 1, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", linearizable,
-                "--cluster-node-timeout", "600000");
+    private List<Anomaly> anomalies(String promise, Duration readTimeout) throws IOException {
+        ClusterPlan plan = ClusterPlan.of(3, 1, "--cluster-promise", promise, "--cluster-shared", "", "--cluster-node-timeout", "600000");
         try (JvmCluster cluster = JvmCluster.startOnOneHost(plan); Witness client = new Witness("client", SURE);
                 Witness writer = new Witness("writer", BRIEF); Witness reader = new Witness("reader", readTimeout)) {
             JvmNode primary = cluster.node(0);
             JvmNode replica = cluster.node(3);
-            await().until(() -> ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:1"));
+            boolean strong = promise.equals("on");
+            await().until(() -> !strong || ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:1"));
             assertThat(send(client, primary, CheckedRequest.set(STALE, "old"))).isTrue();
+            await().until(() -> ask(replica.port(), "INFO", "keyspace").contains("keys=1,"));
 
             cluster.cut(primary, replica);
             // the event loop of the replica has applied the cut when it answers
             ask(replica.port(), "PING");
-            assertThat(send(writer, primary, CheckedRequest.set(VANISHING, "unconfirmed"))).isFalse();
+            assertThat(send(writer, primary, CheckedRequest.set(VANISHING, "unconfirmed"))).isEqualTo(!strong);
             await().until(() -> ask(primary.port(), "INFO", "keyspace").contains("keys=2,"));
             send(reader, primary, CheckedRequest.get(VANISHING));
 

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * With {@code cluster-write-quorum zones} no acknowledged write is lost, and all nodes know the zone of each: docs/operating/setup.md.
+ * With {@code cluster-promise zones} no acknowledged write is lost, and all nodes know the zone of each: docs/operating/setup.md.
  * A node that starts again has lost what CONFIG SET had changed, so an operator sets it again and again.
  */
 final class Zones implements Feature {
@@ -25,7 +25,7 @@ final class Zones implements Feature {
 
     private static void setAll(ClusterClient client) throws IOException {
         for (int port : client.ports()) {
-            client.askNode(port, "CONFIG", "SET", "availability-zone", zone(client, port), "cluster-write-quorum", "zones");
+            client.askNode(port, "CONFIG", "SET", "availability-zone", zone(client, port));
         }
     }
 
@@ -37,11 +37,11 @@ final class Zones implements Feature {
     /** A primary refuses writes until it knows the zone of a replica, which it learns with the next ping. */
     @Override
     public void begin(ClusterClient client) throws IOException {
-        for (int port : client.ports()) {
-            client.askNode(port, "CONFIG", "SET", "availability-zone", zone(client, port));
-        }
-        awaitKnownZones(client);
         setAll(client);
+        awaitKnownZones(client);
+        for (int port : client.ports()) {
+            client.askNode(port, "CLUSTER", "PROMISE", "ZONES");
+        }
     }
 
     @Override

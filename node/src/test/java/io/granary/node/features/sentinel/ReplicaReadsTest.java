@@ -26,7 +26,7 @@ class ReplicaReadsTest {
     @Simulated
     void aReplicaAnswersReadsByItselfAndRefusesTheRest() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                1, 1, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes")) {
+                1, 1)) {
             EmbeddedNode replica = new OwnerChanges(cluster).syncedReplica();
             try (Connection writer = Connection.raw(StandalonePorts.open(replica));
                     Connection reader = Connection.raw(StandalonePorts.open(replica, "standalone-replica-port"))) {

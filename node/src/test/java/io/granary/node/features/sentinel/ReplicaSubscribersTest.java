@@ -57,7 +57,7 @@ class ReplicaSubscribersTest {
     @Simulated
     void aMessageArrivesOnceAcrossFailoversAndRestarts() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                1, 2, "--cluster-write-quorum", "majority", "--appendonly", "yes", "--appendfsync", "always")) {
+                1, 2, "--appendonly", "yes", "--appendfsync", "always")) {
             Map<EmbeddedNode, Integer> reads = Sentinels.openForReads(cluster);
             OwnerChanges changes = new OwnerChanges(cluster);
             EmbeddedNode bystander = cluster.node(2);

@@ -64,7 +64,7 @@ class SentinelClientsTest {
     /** The first Sentinel of each client is a node that has not joined. The second one is never the owner, and so never silent. */
     @Test
     void clientsFollowTheOwnerAndNoJobIsLost() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-write-quorum", "majority");
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1);
                 EmbeddedCluster outside = EmbeddedCluster.unformed(1)) {
             Sentinels sentinels = Sentinels.open(cluster);
             OwnerChanges changes = new OwnerChanges(cluster);
@@ -118,7 +118,7 @@ class SentinelClientsTest {
     @Test
     void threeNodesLoseNoJobWhileTheirPrimariesAreKilled() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                1, 2, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-replica-exclusion", "yes")) {
+                1, 2)) {
             Sentinels.nameVoters(cluster);
             Sentinels sentinels = Sentinels.open(cluster);
             OwnerChanges changes = new OwnerChanges(cluster);

@@ -46,7 +46,7 @@ final class SourcesInClusterTest {
         List<String> directives = new ArrayList<>(List.of(SourceFile.in(folder,
                 "source rows row:* " + service.url() + "{1} timeout 60",
                 "source changes change:* " + service.url() + "{1} write behind")));
-        directives.addAll(List.of("--cluster-write-quorum", "majority", "--cluster-node-timeout", "3000"));
+        directives.addAll(List.of("--cluster-node-timeout", "3000"));
         cluster = EmbeddedCluster.startWithReplicas(3, 1, directives.toArray(String[]::new));
     }
 

@@ -11,7 +11,7 @@ import io.granary.slots.kit.Connection;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
-/** A replica that {@code cluster-write-quorum} does not count, such as a redis-server. */
+/** A replica that {@code cluster-promise} does not count, such as a redis-server. */
 class UncountedReplicaTest {
 
     private static final int WRITES = 21;
@@ -20,7 +20,7 @@ class UncountedReplicaTest {
 
     @Simulated
     void itGetsEachWriteAtOnce() {
-        try (LiveServer node = Primaries.start(Kind.GRANARY, "--cluster-enabled", "yes", "--cluster-write-quorum", "majority");
+        try (LiveServer node = Primaries.start(Kind.GRANARY, "--cluster-enabled", "yes");
                 Connection client = node.connect()) {
             client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             await().until(() -> client.ask("SET", "key", "first").text().equals("OK"));

@@ -2,6 +2,7 @@ package io.granary.node.features.following.pair;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.config.Promise;
+import io.granary.node.config.QuorumLines;
 import io.granary.sources.SourceDefinition;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +27,6 @@ record SiteCapabilities(Map<String, String> settings) {
     private static final List<String> PORTS = List.of("port", "tls-port", "standalone-port", "standalone-tls-port",
             "standalone-replica-port", "standalone-replica-tls-port", "sentinel-port", "sentinel-tls-port");
     private static final Scale PROMISE = new Scale(Promise.DIRECTIVE, List.of(Promise.ON.word(), Promise.ZONES.word()));
-    private static final List<Scale> OF_PROMISE = List.of(
-            new Scale("cluster-write-quorum", List.of("majority", "zones")), new Scale("cluster-linearizable-reads", List.of("yes")));
     private static final List<Scale> OF_FILES = List.of(new Scale(APPEND_ONLY, List.of("yes")), new Scale(FSYNC, List.of("always")));
 
     /** A directive with the values that promise something, the weakest first. */
@@ -35,11 +34,16 @@ record SiteCapabilities(Map<String, String> settings) {
 
     static SiteCapabilities of(Configuration configuration) {
         Map<String, String> settings = new TreeMap<>();
-        Stream<String> scales = Stream.of(List.of(PROMISE), OF_PROMISE, OF_FILES).flatMap(List::stream).map(Scale::directive);
+        Stream<String> scales = Stream.concat(Stream.of(PROMISE), OF_FILES.stream()).map(Scale::directive);
         Stream.concat(scales, Stream.concat(PORTS.stream(), Stream.of(DATABASES)))
                 .forEach(directive -> settings.put(directive, String.valueOf(configuration.rawValue(directive))));
         settings.put(SOURCE, configuration.sources().definitions().stream().map(SourceDefinition::name).collect(Collectors.joining(" ")));
         settings.values().removeIf(OFF::contains);
+        if (configuration.promise().isLinearizable()) {
+            // a site of release 0.7 compares these, too
+            settings.put(QuorumLines.QUORUM, configuration.promise() == Promise.ZONES ? "zones" : "majority");
+            settings.put("cluster-linearizable-reads", "yes");
+        }
         if (!settings.containsKey(APPEND_ONLY)) {
             settings.remove(FSYNC);
         }
@@ -62,9 +66,6 @@ record SiteCapabilities(Map<String, String> settings) {
     /** What the clients of another node would miss at this one, in the words of a configuration. The numbers of ports may differ. */
     List<String> lacks(SiteCapabilities wanted) {
         List<String> lacks = new ArrayList<>(weaker(List.of(PROMISE), wanted));
-        if (lacks.isEmpty()) {
-            lacks.addAll(weaker(OF_PROMISE, wanted));
-        }
         lacks.addAll(weaker(OF_FILES, wanted));
         if (databases() < wanted.databases()) {
             lacks.add(DATABASES + " " + wanted.databases());

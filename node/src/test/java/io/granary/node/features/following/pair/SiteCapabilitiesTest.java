@@ -20,7 +20,6 @@ class SiteCapabilitiesTest {
     @Test
     void thePromiseStandsForItsSettings() {
         assertThat(lacks("", "cluster-promise=on,cluster-write-quorum=majority")).containsExactly("cluster-promise on");
-        assertThat(lacks("", "cluster-write-quorum=majority")).containsExactly("cluster-write-quorum majority");
     }
 
     @Test
