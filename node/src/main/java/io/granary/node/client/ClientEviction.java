@@ -100,7 +100,7 @@ final class ClientEviction {
     }
 
     boolean hasBudget() {
-        return budget.isLimited();
+        return budget.limit().isAssigned();
     }
 
     boolean isLowOnMemory() {

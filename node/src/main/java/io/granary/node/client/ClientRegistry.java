@@ -308,7 +308,7 @@ public final class ClientRegistry {
         return limits.eviction().refusesRequest(session, bytes, log);
     }
 
-    /** Whether the node has a {@code memory-limit}. */
+    /** Whether the node has {@code memory-limit} or a cgroup limit, so that client buffers do not count towards {@code maxmemory}. */
     boolean hasBudget() {
         return limits.eviction().hasBudget();
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * The limits for the data: {@code maxmemory} and the {@link DataCeiling}. Each thread that adds data enforces them with a
  * {@link KeyRemover}, which evicts keys as the policy says, or refuses the write. Without {@code maxmemory}, the ceiling evicts nothing.
  *
- * <p>As in Redis, the buffers of clients count towards {@code maxmemory}, unless the {@link MemoryBudget} has a limit for them.
+ * <p>As in Redis, the buffers of clients count towards {@code maxmemory}, unless the node has {@code memory-limit} or a cgroup limit.
  *
  * <p>As in Redis 8.12, blessed keys may take more: if the policy finds no other keys, writes go on until the memory is a quarter above
  * {@code maxmemory}.
@@ -431,7 +431,7 @@ public final class MemoryGuard implements AutoCloseable {
             String state = refuses ? "refuses writes, because its memory is full"
                     : "will soon refuse writes, because its memory is nearly full";
             String size = most == effectiveLimit() && !ceiling.isClosed() ? HumanBytes.of(most)
-                    : "memory-limit " + HumanBytes.of(budget.limit().bytes());
+                    : (budget.limit().isAssigned() ? "memory-limit " : "the machine's ") + HumanBytes.of(budget.limit().bytes());
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
                     state + " (" + size + ")").fact("maxmemory", most).fact("used-bytes", most - free));
         }
@@ -460,7 +460,8 @@ public final class MemoryGuard implements AutoCloseable {
     /** The part of {@code maxmemory} that is left for the data; the highest number if it is not set. */
     private long maxmemoryBytes() {
         long most = effectiveLimit();
-        return most == 0 ? Long.MAX_VALUE : most - (budget.isLimited() ? 0 : budget.ledger().bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
+        return most == 0 ? Long.MAX_VALUE
+                : most - (budget.limit().isAssigned() ? 0 : budget.ledger().bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
     }
 
     /**

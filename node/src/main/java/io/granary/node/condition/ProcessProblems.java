@@ -13,7 +13,6 @@ import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
-import io.granary.node.system.Machine;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,6 @@ public final class ProcessProblems implements ProblemSource {
     private final ClientRegistry registry;
     private final LongSetting maxmemory;
     private final long reachableBytes;
-    private volatile long machineBytes;
 
     /** @param reachableBytes the most data for which the process has address space */
     public ProcessProblems(
@@ -107,22 +105,15 @@ public final class ProcessProblems implements ProblemSource {
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";
             report.add(Problem.of(ProblemCode.MEMORY_SCARCE, exhausted ? Effect.AT_RISK : Effect.NONE, cause + budget.report().usage())
                     .fact("limit-bytes", budget.limit().bytes()).fact("used-bytes", budget.ledger().usedBytes()));
-        } else if (maxmemory.value() > 0) {
+        } else {
             unfitting(report, budget, maxmemory.value());
-        } else if (maxmemory.isAuto()) {
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE,
-                    "may grow until it is OOM-killed, because maxmemory auto finds neither a memory-limit nor a cgroup limit"));
         }
     }
 
-    /** Asks the system only while {@code maxmemory} seems too high, because the machine may have grown. */
-    private void unfitting(ProblemReport report, MemoryBudget budget, long bytes) {
-        if (MemoryAdvice.against(bytes, budget, machineBytes) != null) {
-            machineBytes = Machine.memoryBytes();
-        }
-        MemoryAdvice advice = MemoryAdvice.against(bytes, budget, machineBytes);
+    private static void unfitting(ProblemReport report, MemoryBudget budget, long bytes) {
+        MemoryAdvice advice = MemoryAdvice.against(bytes, budget);
         if (advice != null) {
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, advice.risk() + ", because its maxmemory needs "
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, MemoryAdvice.RISK + ", because its maxmemory needs "
                     + HumanBytes.of(advice.neededBytes(bytes)) + ", and it may use " + HumanBytes.of(advice.memoryBytes()))
                     .fact("limit-bytes", advice.memoryBytes()));
         }

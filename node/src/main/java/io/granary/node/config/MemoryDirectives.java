@@ -12,10 +12,10 @@ final class MemoryDirectives {
     static final List<Directive> TABLE = List.of(
             of("memory-limit", new MemorySize(), "0",
                     "The memory limit of the whole process: dataset, buffers, scripts and the JVM. The cgroup limit applies if it is "
-                            + "lower, or if this is 0.").effective().ofNode(),
+                            + "lower, or if this is 0. Without either, the limit is the memory of the machine.").effective().ofNode(),
             of("maxmemory", new SizeOrAuto(), "0",
-                    "The maximum dataset size, above which the node evicts keys or rejects writes; 0 for no limit. `auto` is 90% of the "
-                            + "memory limit minus 150 MB, up to 80% of that limit, or 0 if there is none. Raising it beyond 25 GiB [may "
+                    "The maximum dataset size, above which the node evicts keys or rejects writes; with 0, only the memory limit "
+                            + "applies. `auto` is 90% of the memory limit minus 150 MB, up to 80% of that limit. Raising it beyond 25 GiB [may "
                             + "require a restart](limits.md#maximum-dataset-size).")
                     .effective().ofNode(),
             of("maxmemory-policy",

@@ -99,7 +99,7 @@ public enum ProblemCode {
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
     /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */
-    MEMORY_SCARCE("Give the node a memory limit and maxmemory auto. If it has both, raise the limit, or lower maxmemory"),
+    MEMORY_SCARCE("Give the node more memory, or lower maxmemory"),
     /** The node has reserved too little address space. Its facts are {@code maxmemory} and {@code reachable-bytes}. */
     MAXMEMORY_UNREACHABLE("Lower maxmemory, or start the node again with it in its configuration and without a limit of virtual memory"),
     /** Its fact is {@code group}. */

@@ -172,7 +172,7 @@ public final class MemoryBudget {
         return roomBytes() >= bytes || (ledger.release() && roomBytes() >= bytes);
     }
 
-    /** Follows the cgroup limit, measures, and reclaims memory under pressure. One thread calls it regularly, without locks. */
+    /** Follows the limit, measures, and reclaims memory under pressure. One thread calls it regularly, without locks. */
     public void tick() {
         if (limit.poll()) {
             applyLimit();

@@ -6,7 +6,10 @@ import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The limit of a {@link MemoryBudget}: the lower of {@code memory-limit} and the cgroup limit. Both may change at run time. */
+/**
+ * The limit of a {@link MemoryBudget}: the lower of {@code memory-limit} and the cgroup limit, or else the memory of the machine. All may
+ * change at run time. A node inside another program has only {@code memory-limit}.
+ */
 public final class MemoryLimit {
 
     private static final long NONE = Long.MAX_VALUE;
@@ -24,6 +27,7 @@ public final class MemoryLimit {
     private final @Nullable MemoryMeter meter;
     private final Clock clock;
     private volatile long systemBytes;
+    private volatile long machineBytes;
     private long polledNanos;
 
     MemoryLimit(Configuration configuration, @Nullable MemoryMeter meter, Clock clock) {
@@ -31,22 +35,35 @@ public final class MemoryLimit {
         this.clock = clock;
         configured = configuration.number("memory-limit");
         systemBytes = meter == null ? NONE : meter.limitBytes();
+        machineBytes = meter == null ? NONE : meter.machineLimitBytes();
         polledNanos = clock.nanos();
     }
 
-    /** Reads the cgroup limit if that is due, and returns whether it has changed. Only one thread calls this. */
+    /** Reads the limits of the system if that is due, and returns whether one has changed. Only one thread calls this. */
     boolean poll() {
         if (meter == null || clock.nanos() - polledNanos < POLL_NANOS) {
             return false;
         }
         polledNanos = clock.nanos();
         long before = systemBytes;
+        long machineBefore = machineBytes;
         systemBytes = meter.limitBytes();
-        return systemBytes != before;
+        machineBytes = meter.machineLimitBytes();
+        return systemBytes != before || machineBytes != machineBefore;
     }
 
     boolean isSet() {
         return bytesOrMax() != NONE;
+    }
+
+    /** Whether the operator has given the node a limit, with {@code memory-limit} or a cgroup. */
+    public boolean isAssigned() {
+        return assignedBytes() != NONE;
+    }
+
+    /** For a message: where the limit comes from. */
+    public String origin() {
+        return isAssigned() ? "memory-limit" : "the machine's memory, shared with other processes";
     }
 
     /** The limit in force; 0 for none. */
@@ -57,6 +74,11 @@ public final class MemoryLimit {
 
     /** The limit in force; the highest number for none. */
     long bytesOrMax() {
+        long assigned = assignedBytes();
+        return assigned == NONE ? machineBytes : assigned;
+    }
+
+    private long assignedBytes() {
         long bytes = configured.value();
         return Math.min(systemBytes, bytes == 0 ? NONE : bytes);
     }

@@ -8,6 +8,11 @@ public interface MemoryMeter {
     /** The limit that the system enforces, which may change; the highest number for none. */
     long limitBytes();
 
+    /** The limit of a node that has no other, at the latest {@link #limitBytes}; the highest number for none. */
+    default long machineLimitBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** The memory that counts towards a limit, which may be lower than that of the system; 0 where the system does not tell. */
     long usedBytes(long limitBytes);
 

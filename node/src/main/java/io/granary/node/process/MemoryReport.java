@@ -59,7 +59,7 @@ public final class MemoryReport {
 
     /** For a message: "200.00M of the 256.00M that it may use (memory-limit)". */
     public String usage() {
-        return HumanBytes.of(ledger.usedBytes()) + " of the " + HumanBytes.of(limit.bytes()) + " that it may use (memory-limit)";
+        return HumanBytes.of(ledger.usedBytes()) + " of the " + HumanBytes.of(limit.bytes()) + " that it may use (" + limit.origin() + ")";
     }
 
     /** The reason for a refusal, and the remedy. */

@@ -3,19 +3,21 @@ package io.granary.node.process;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.system.ControlGroup;
 import io.granary.node.system.Machine;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The memory of this process, and of the {@link ControlGroup} around it. */
+/** The memory of this process, and of the {@link ControlGroup} or the machine around it. */
 public final class ProcessMemory implements MemoryMeter {
 
     /** Linux drops the pages of program files rather than kill a process. So they count only up to this part of a small limit. */
     private static final long CODE_DIVISOR = 8;
 
     private final @Nullable ControlGroup group = ControlGroup.ofThisProcess();
+    private final MachineMemory machine = new MachineMemory(Path.of("/proc"), Machine.memoryBytes());
     private volatile ControlGroup.Limit groupLimit = ControlGroup.Limit.NONE;
     private volatile long socketBytes;
-    private volatile boolean measuresGroup;
+    private volatile boolean measuresOthers;
     @GuardedBy("this")
     private int mappings;
     /** Linux reports one sum for all mapped files. So while there are temporary ones, the program keeps its earlier size. */
@@ -27,24 +29,33 @@ public final class ProcessMemory implements MemoryMeter {
         if (group != null) {
             groupLimit = group.limit(groupLimit);
         }
+        if (groupLimit.group() == null) {
+            machine.poll();
+        }
         return groupLimit.bytes();
     }
 
-    /** Below the limit of the group, the node may share the group with others. Then only its own process counts. */
+    @Override
+    public long machineLimitBytes() {
+        return machine.limitBytes();
+    }
+
+    /** Other processes count towards the limit of the group or the machine, but not towards a {@code memory-limit} below it. */
     @Override
     public long usedBytes(long limitBytes) {
         long own = Machine.residentBytes(Math.min(codeBytesMax, limitBytes / CODE_DIVISOR));
         ControlGroup.Limit limit = groupLimit;
         ControlGroup measured = limitBytes < limit.bytes() ? null : limit.group();
         ControlGroup.Usage usage = measured == null ? new ControlGroup.Usage(own, 0) : measured.usage(own);
-        measuresGroup = measured != null;
+        boolean ofMachine = limit.group() == null && limitBytes == machine.limitBytes();
+        measuresOthers = measured != null || ofMachine;
         socketBytes = usage.socketBytes();
-        return usage.bytes();
+        return ofMachine ? machine.usedBytes(own) : usage.bytes();
     }
 
     @Override
     public boolean includesTmpfs() {
-        return measuresGroup;
+        return measuresOthers;
     }
 
     @Override

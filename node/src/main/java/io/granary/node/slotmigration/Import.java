@@ -46,7 +46,7 @@ final class Import implements StreamSource {
     static final String NO_PRIMARY = "This node is no primary any more";
     private static final String OUT_OF_MEMORY = "Ran out of memory (OOM) during slot import";
     private static final String NO_ROOM = OUT_OF_MEMORY
-            + ": the keys do not fit into maxmemory or memory-limit. Raise it, or move fewer slots";
+            + ": the keys do not fit into maxmemory or the memory limit. Add memory, or move fewer slots";
     /** The commands without keys that the stream may contain. */
     private static final Set<String> ADMITTED = Set.of("MULTI", "EXEC", "SELECT", StandaloneDatabases.SELECT);
     private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);

@@ -6,7 +6,6 @@ import io.granary.node.config.Configuration;
 import io.granary.node.kit.TestNode;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.system.Clock;
-import io.granary.node.system.Machine;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,16 +23,15 @@ class MemoryAdviceTest {
     void theAdviceIsTheRuleOfTheManual() {
         assertThat(new MemoryAdvice(1024 * MEGABYTE, true).warning(900 * MEGABYTE))
                 .endsWith("Set maxmemory to auto, which is 771 MB, or give the node 1167 MB.");
-        assertThat(new MemoryAdvice(1024 * MEGABYTE, false).warning(900 * MEGABYTE)).contains("may be killed", "Set memory-limit");
+        assertThat(new MemoryAdvice(1024 * MEGABYTE, false).fittingBytes() / MEGABYTE).isEqualTo(358);
     }
 
     @Test
     void aLimitLetsTheDataHaveMostOfTheMemory() {
         MemoryBudget limited = new MemoryBudget(Configuration.of("--memory-limit", "2000mb"), null, Clock.SYSTEM);
-        assertThat(MemoryAdvice.against(1600 * MEGABYTE, limited, 2000 * MEGABYTE)).isNull();
-        assertThat(MemoryAdvice.against(1601 * MEGABYTE, limited, 9000 * MEGABYTE)).isNotNull();
-        assertThat(MemoryAdvice.against(748 * MEGABYTE, MemoryBudget.unlimited(), 2000 * MEGABYTE)).isNull();
-        assertThat(MemoryAdvice.against(749 * MEGABYTE, MemoryBudget.unlimited(), 2000 * MEGABYTE)).isNotNull();
+        assertThat(MemoryAdvice.against(1600 * MEGABYTE, limited)).isNull();
+        assertThat(MemoryAdvice.against(1601 * MEGABYTE, limited)).isNotNull();
+        assertThat(MemoryAdvice.against(1601 * MEGABYTE, MemoryBudget.unlimited())).isNull();
     }
 
     @ParameterizedTest
@@ -44,13 +42,14 @@ class MemoryAdviceTest {
 
     @Test
     void aNodeLooksAtTheStartAndAfterAChange() {
-        String all = Long.toString(Machine.memoryBytes());
-        try (TestNode node = TestNode.start("--maxmemory", all); Connection client = node.connect()) {
+        String all = "1gb";
+        try (TestNode node = TestNode.start("--memory-limit", all, "--maxmemory", all); Connection client = node.connect()) {
             assertThat(node.log()).containsOnlyOnce("maxmemory does not fit");
             assertThat(client.ask("CONFIG", "SET", "maxmemory", "1mb").text()).isEqualTo("OK");
             assertThat(node.log()).containsOnlyOnce("maxmemory does not fit");
             assertThat(client.ask("CONFIG", "SET", "maxmemory", all).text()).isEqualTo("OK");
             assertThat(node.log().split("maxmemory does not fit", -1)).hasSize(3);
+            assertThat(client.ask("CONFIG", "SET", "memory-limit", "0").text()).isEqualTo("OK");
             assertThat(client.ask("CONFIG", "SET", "maxmemory", "auto").text()).isEqualTo("OK");
             assertThat(node.log()).contains("maxmemory auto has no effect");
         }

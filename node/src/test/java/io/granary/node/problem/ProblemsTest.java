@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
-import io.granary.node.system.Machine;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -79,19 +78,11 @@ class ProblemsTest {
     }
 
     @Test
-    void aLimitThatDoesNotFitTheMachineIsNamed() {
-        configure("maxmemory", Long.toString(Machine.memoryBytes() / 2));
-        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause())
-                .startsWith("may be killed during a full sync, because its maxmemory");
-        configure("maxmemory", "10mb");
-        awaitNoProblem();
-    }
-
-    @Test
-    void maxmemoryAutoWithoutAnyLimitIsNamed() {
+    void aMaxmemoryThatDoesNotFitTheLimitIsNamed() {
+        configure("memory-limit", "1gb");
+        configure("maxmemory", "900mb");
+        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).contains("because its maxmemory needs");
         configure("maxmemory", "auto");
-        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).contains("maxmemory auto", "memory-limit");
-        configure("memory-limit", "1Gi");
         awaitNoProblem();
     }
 

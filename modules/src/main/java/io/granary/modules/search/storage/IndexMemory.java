@@ -19,7 +19,7 @@ public final class IndexMemory implements AutoCloseable {
 
     /** The reason of a {@link MemoryExhaustedException} at the memory limit of the process. */
     public static final String NO_ROOM =
-            "OOM the search index does not fit into 'memory-limit'. Raise it, delete keys, or drop the index without DD";
+            "OOM the search index does not fit into 'memory-limit'. Add memory, delete keys, or drop the index without DD";
 
     private static final int SMALL_MAX = 256;
     private static final int BLOCK_BYTES = 1 << 14;

@@ -344,7 +344,7 @@ final class KeyReturn {
             throw new IOException(WOULD_EVICT);
         }
         if (!commands.hasMemoryForBuffers(bytes)) {
-            throw new IOException("a copy of the key " + DamagedKeys.shown(store, record) + " does not fit. Raise memory-limit");
+            throw new IOException("a copy of the key " + DamagedKeys.shown(store, record) + " does not fit. Add memory");
         }
     }
 
