@@ -40,8 +40,9 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: writes to {{ $value }} slots fail'
           description: *check
 
+      # A shard that has no replica is assumed to be intentional.
       - alert: PromiseLost
-        expr: granary_problem_slots{code=~"promise-short|one-copy"}
+        expr: granary_problem_slots{code="promise-short"} or granary_problem_slots{code="one-copy", effect!="none"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -131,8 +132,11 @@ groups:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and will refuse writes'
           description: Raise maxmemory if the machine has free memory, or move slots to other primaries.
 
+      # Silent for a cluster that has had no replicas in the last 24 hours.
       - alert: PrimaryWithoutReplica
-        expr: redis_connected_slaves == 0 and on (job, instance) redis_instance_info{job="granary", role="master"}
+        expr: >-
+          redis_connected_slaves == 0 and on (job, instance) redis_instance_info{job="granary", role="master"}
+          and on (job) max_over_time(redis_connected_slaves[1d]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

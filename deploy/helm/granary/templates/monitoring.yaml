@@ -20,15 +20,11 @@ spec:
 {{- if .Values.monitoring.alerts }}
 {{- $rules := .Files.Get "files/alerts.yml" | replace "the job granary" (print "the job " $job) | fromYaml }}
 {{- range $rules.groups }}
-{{- $kept := list }}
 {{- range .rules }}
 {{- /* Some rules match Granary's metrics of any job. Each release must alert only for its own. */}}
 {{- $expr := contains "absent(" .expr | ternary .expr (printf `(%s) and on (job) up{job="granary"}` .expr) }}
-{{- if or (ne .alert "PrimaryWithoutReplica") (ne (include "granary.replicasEach" $) "0") }}
-{{- $kept = append $kept (set . "expr" (replace `job="granary"` (printf "job=%q" $job) $expr)) }}
+{{- $_ := set . "expr" (replace `job="granary"` (printf "job=%q" $job) $expr) }}
 {{- end }}
-{{- end }}
-{{- $_ := set . "rules" $kept }}
 {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -101,8 +101,8 @@ class AlertsTest {
 
     @Simulated
     @Tag("soak")
-    void plannedWorkRaisesNoAlertWithThePromise() throws Exception {
-        plannedWork("planned-work-with-promise", "--cluster-promise", "on");
+    void plannedWorkRaisesNoAlertWithoutThePromise() throws Exception {
+        plannedWork("planned-work-without-promise", "--cluster-promise", "off");
     }
 
     private void plannedWork(String name, String... directives) throws Exception {
@@ -138,12 +138,12 @@ class AlertsTest {
         expect("silent-replica", () -> {
             servers.getLast().host().pause();
             pass(60 + LONG_SECONDS);
-        }, "ReplicaLags", "NodeDown", "NodeAtRisk", "PrimaryWithoutReplica");
+        }, "ReplicaLags", "NodeDown", "NodeAtRisk", "PrimaryWithoutReplica", "PromiseLost");
     }
 
     @Simulated
     void aReplicaThatLosesItsDataAgainAndAgain() throws Exception {
-        shard();
+        shard("--appendonly", "no");
         SimulatedServer replica = servers.getLast();
         expect("full-syncs", () -> {
             for (int i = 0; i < 4; i++) {
@@ -179,7 +179,7 @@ class AlertsTest {
                 ask(primary, "SETRANGE", "key" + i, "1000000", "x");
                 pass(i < 40 ? 0 : 10);
             }
-        }, "MemoryNearlyFull", "WritesRefused", "RequestsRefused", "PrimaryWithoutReplica");
+        }, "MemoryNearlyFull", "WritesRefused", "RequestsRefused");
     }
 
     /** A simulated process has 200 MB. */
@@ -210,21 +210,21 @@ class AlertsTest {
     }
 
     @Simulated
-    void aPromiseWithOneCopy() throws Exception {
-        primary("--cluster-promise", "on");
-        expect("one-copy", () -> pass(180), "PromiseLost");
+    void aClusterWithoutReplicasRaisesNoAlert() throws Exception {
+        primary();
+        expect("no-replicas", () -> pass(LONG_SECONDS));
     }
 
     @Simulated
     void aMaxmemoryThatTheMachineLacks() throws Exception {
         primary("--maxmemory", "100000gb");
-        expect("notice", () -> pass(LONG_SECONDS), "NodeNotice", "PrimaryWithoutReplica");
+        expect("notice", () -> pass(LONG_SECONDS), "NodeNotice");
     }
 
     @Simulated
     void aStandbyThatIsCutOff() throws Exception {
-        SimulatedServer active = primary("--cluster-shared", "users functions settings");
-        SimulatedServer standby = primary("--cluster-shared", "users functions settings");
+        SimulatedServer active = primary();
+        SimulatedServer standby = primary();
         Run.expecting(0, "follow", active.address(), standby.address(), "--standby");
         expect("idle-standby", () -> pass(180));
         expect("cut-standby", () -> {
