@@ -9,15 +9,11 @@
 #                          redis://granary:6380       (a second server, to keep jobs and a cache apart)
 #
 # GRANARY_PASSWORD the password of clients and nodes; none by default
+# GRANARY_PROMISE  on, zones or off: strong consistency (docs/operating/consistency.md); on by default
 # GRANARY_PORTS    the ports without their last digit, 700
 # GRANARY_STANDALONE_PORTS  the same for applications that cannot use a cluster, 638
 # GRANARY_NET      the network's addresses without the last part, 172.30.77
 # GRANARY_NETWORK  its name, granary
-#
-# No acknowledged write is lost, and every read is current (docs/operating/consistency.md):
-#   GRANARY_PROMISE=on docker compose up -d
-# A new cluster then also gets the append-only file.
-# GRANARY_WRITE_QUORUM and GRANARY_LINEARIZABLE_READS set single directives instead.
 
 x-health: &health
   interval: 2s
@@ -41,6 +37,8 @@ x-node: &node
     GRANARY_PASSWORD: ${GRANARY_PASSWORD:-}
     GRANARY_PREVIOUS_PASSWORD: ${GRANARY_PREVIOUS_PASSWORD:-}
     GRANARY_PROMISE: ${GRANARY_PROMISE:-}
+    # The entry point rejects this variable of 0.7.0, so that an upgrade cannot weaken a cluster silently.
+    GRANARY_WRITE_QUORUM: ${GRANARY_WRITE_QUORUM:-}
   entrypoint:
     - /opt/granary/bin/entrypoint
     - --cluster-enabled
@@ -57,10 +55,6 @@ x-node: &node
     - "1"
     - --maxmemory
     - auto
-    - --cluster-write-quorum
-    - ${GRANARY_WRITE_QUORUM:-no}
-    - --cluster-linearizable-reads
-    - ${GRANARY_LINEARIZABLE_READS:-no}
     # One address for applications that cannot use a cluster, and a second server.
     - --standalone-port
     - "6379"

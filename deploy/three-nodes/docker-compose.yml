@@ -6,7 +6,7 @@
 #   with cluster support     localhost:7001 to 7003  node1:7001
 #   Sentinel clients                                 node1:26379, node2:26379 and node3:26379, with the name mymaster
 #
-# Takes the same variables as the top-level docker-compose.yml. Strong consistency is enabled unless GRANARY_PROMISE is off.
+# Takes the same variables as the top-level docker-compose.yml.
 
 x-health: &health
   interval: 2s
@@ -27,7 +27,7 @@ x-node: &node
   environment:
     GRANARY_PASSWORD: ${GRANARY_PASSWORD:-}
     GRANARY_PREVIOUS_PASSWORD: ${GRANARY_PREVIOUS_PASSWORD:-}
-    GRANARY_PROMISE: ${GRANARY_PROMISE:-on}
+    GRANARY_PROMISE: ${GRANARY_PROMISE:-}
   entrypoint:
     - /opt/granary/bin/entrypoint
     - --cluster-enabled
@@ -42,9 +42,6 @@ x-node: &node
     - "1"
     - --maxmemory
     - auto
-    # Each acknowledged write is on disk, so two nodes resume after a power failure even if the third stays down.
-    - --appendfsync
-    - always
     # A failover repeats a popped job instead of losing it.
     - --pop-delivery
     - at-least-once

@@ -113,6 +113,8 @@ class ComposeTest {
         assertThat(cluster.ports()).allMatch(this::saysOk);
         await().atMost(PATIENCE).untilAsserted(() -> assertThat(nodes(1).lines()).hasSize(ComposeCluster.NODES)
                 .filteredOn(line -> line.contains("slave")).hasSize(3));
+        assertThat(cluster.inside(1, "redis-cli", "-p", Integer.toString(cluster.port(1)), "INFO", "promise").lines())
+                .contains("promise:on", "aof_fsync:always");
         assertThat(ComposeCluster.imageBytes()).isLessThanOrEqualTo(IMAGE_BYTES_MAX);
         assertThat(cluster.inside(1, "find", "/opt/granary/lib/native", "-type", "f")).contains("libzstd-jni", "liblz4-java");
         assertThat(cluster.inside(1, "id", "-u")).isEqualTo("1000");

@@ -117,20 +117,62 @@ class ImageProgramsTest {
         }
     }
 
+    @Test
+    void aWriteQuorumOfTheLastComposeFileIsNotIgnored() throws IOException {
+        assertThat(run("GRANARY_WRITE_QUORUM=zones entrypoint --port invalid")).contains("GRANARY_PROMISE=zones");
+        assertThat(run("GRANARY_WRITE_QUORUM=no entrypoint --port invalid")).contains("port").doesNotContain("GRANARY_PROMISE");
+    }
+
+    /** With the promise, the entry point of the last release enables the append-only file, and leaves a mark in the volume. */
+    @Test
+    void aVolumeOfTheLastReleaseOpensAfterACrash() throws IOException {
+        Path volume = Files.createDirectory(folder.resolve("data"));
+        int port = NodePorts.next();
+        String options = " --cluster-enabled yes --bind 127.0.0.1 --rehearsal no --port " + port;
+        String cli = "redis-cli -p " + port + " ";
+        Process old = startContainer("cd data && PATH=" + Programs.lastRelease().resolve("bin") + ":$PATH GRANARY_PROMISE=on exec "
+                + Programs.installed("released/docker/entrypoint") + options + " --appendfsync always");
+        try {
+            await().untilAsserted(() -> assertThat(run(cli + "cluster addslotsrange 0 16383")).isEqualTo("OK"));
+            await().untilAsserted(() -> assertThat(run(cli + "set key saved")).isEqualTo("OK"));
+            assertThat(run(cli + "save && " + cli + "set key appended")).isEqualTo("OK\nOK");
+        } finally {
+            kill(old);
+        }
+        assertThat(volume.resolve(".appendonly")).exists();
+        Process upgraded = startContainer("cd data && exec entrypoint" + options);
+        try {
+            awaitHealth(port, HEALTHY);
+            assertThat(run(cli + "get key")).isEqualTo("appended");
+            assertThat(run(cli + "info promise").lines()).contains("promise:on", "aof_fsync:always");
+        } finally {
+            kill(upgraded);
+        }
+    }
+
+    private Process startContainer(String line) throws IOException {
+        return shell(line).redirectOutput(folder.resolve("log").toFile()).start();
+    }
+
+    private static void kill(Process container) {
+        container.descendants().forEach(ProcessHandle::destroyForcibly);
+        container.destroyForcibly().onExit().join();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"valkey-server OPTIONS", "sh -c 'redis-server OPTIONS'"})
     void commandsForOtherImagesStartANodeWithTheDefaultsOfTheContainer(String command) throws IOException {
         int port = NodePorts.next();
-        Process container = shell("exec entrypoint " + command.replace("OPTIONS", "--bind 127.0.0.1 --rehearsal no --port " + port))
-                .redirectOutput(folder.resolve("log").toFile()).start();
+        String options = "--bind 127.0.0.1 --rehearsal no --port " + port;
+        Process container = startContainer("exec entrypoint " + command.replace("OPTIONS", options));
         try {
             awaitHealth(port, HEALTHY);
             assertThat(run("valkey-cli -p " + port + " config get protected-mode")).isEqualTo("protected-mode\nno");
+            assertThat(run("valkey-cli -p " + port + " config get appendonly")).isEqualTo("appendonly\nyes");
             assertThat(run("redis-cli -p " + port + " info server").lines()).as("the node gets the signals of the container")
                     .contains("process_id:" + container.pid());
         } finally {
-            container.descendants().forEach(ProcessHandle::destroyForcibly);
-            container.destroyForcibly().onExit().join();
+            kill(container);
         }
     }
 }
