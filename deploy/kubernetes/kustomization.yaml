@@ -2,6 +2,8 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  # Rejects the removal of pods. It needs Kubernetes 1.30, and the permission to create cluster-scoped objects.
+  - scale-guard.yaml
   - statefulset.yaml
   - services.yaml
   - disruption-budget.yaml

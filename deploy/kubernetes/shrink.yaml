@@ -1,4 +1,26 @@
-# Drains the highest-numbered pods before a scale-in: docs/operating/kustomize.md, "Scale in".
+# Drains the highest-numbered pods, and then removes them: docs/operating/kustomize.md, "Scale in".
+# The scale guard lets only this service account lower the number of pods.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: granary-hooks}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: granary-hooks}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get, patch], resourceNames: [granary]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  # The marker of an unfinished slot migration. RBAC cannot restrict "create" to a name.
+  - {apiGroups: [""], resources: [configmaps], verbs: [create]}
+  - {apiGroups: [""], resources: [configmaps], verbs: [get, delete], resourceNames: [granary-resharding]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: granary-hooks}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: granary-hooks}
+subjects:
+  - {kind: ServiceAccount, name: granary-hooks}
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -12,7 +34,7 @@ spec:
       labels: {app.kubernetes.io/name: granary-shrink}
     spec:
       restartPolicy: Never
-      automountServiceAccountToken: false
+      serviceAccountName: granary-hooks
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -34,8 +56,8 @@ spec:
             - sh
             - -euc
             - |
-              members=$(seq 0 $((SHARDS * (1 + REPLICAS_EACH) - 1)) | sed 's/.*/granary-&.granary-nodes:6379/')
-              granary reshape $members --shards "$SHARDS" --replicas "$REPLICAS_EACH" --yes $OPTIONS
+              pods=$((SHARDS * (1 + REPLICAS_EACH)))
+              granary rollout granary --prepare --shards "$SHARDS" --replicas "$REPLICAS_EACH" --scale "$pods" $OPTIONS
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {memory: 256Mi}

@@ -1,8 +1,9 @@
 # kubectl apply -k deploy/three-nodes: one shard of three pods, which all vote. docs/operating/kustomize.md is the manual.
-# Do not apply this over a cluster with more pods: it would remove them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  # Rejects the removal of pods. It needs Kubernetes 1.30, and the permission to create cluster-scoped objects.
+  - scale-guard.yaml
   - statefulset.yaml
   - services.yaml
   - disruption-budget.yaml

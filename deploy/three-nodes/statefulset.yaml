@@ -72,8 +72,8 @@ spec:
             # cluster-bus-secret. Adding it to a running cluster takes two rollouts: docs/operating/kubernetes.md, "Secure the cluster bus".
             - name: GRANARY_BUS_SECRET
               valueFrom: {secretKeyRef: {name: "granary-bus", key: secret, optional: true}}
-            # "on" enables strong consistency: docs/operating/consistency.md.
-            - {name: GRANARY_PROMISE, value: "on"}
+            # Strong consistency: "on", "zones" or "off". The server's default is on: docs/operating/consistency.md.
+            - {name: GRANARY_PROMISE, value: ""}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             # A sidecar hides the source addresses of connections, from which the nodes would otherwise learn it.

@@ -1,7 +1,7 @@
 # The reference for all values. docs/operating/kubernetes.md is the manual.
 
 # cache:       one pod without cluster mode or persistence, which evicts keys. A restart empties it.
-# three-nodes: one primary and two replicas, with Sentinel ports, appendfsync always and at-least-once pops.
+# three-nodes: one primary and two replicas, with Sentinel ports and at-least-once pops.
 # sharded:     three shards with one replica each.
 shape: three-nodes
 # These two override the numbers of three-nodes and sharded. The cluster has shards * (1 + replicasEach) pods.
@@ -12,8 +12,9 @@ memory: 512Mi
 # The CPU request of each pod, and its optional limit.
 cpu: 250m
 cpuLimit: null
-# Strong consistency: "on", "zones" or "off". With "", the cluster keeps its current setting. A cache ignores this value.
-promise: "on"
+# Strong consistency: "on", "zones" or "off". With "", a new cluster gets the server's default, which is on, and a running cluster keeps
+# its stored setting. A cache ignores this value.
+promise: ""
 # cluster-node-timeout. The readiness probe's threshold scales with it.
 nodeTimeoutMs: 5000
 # Additional directives, such as {maxmemory-policy: allkeys-hits}. A list repeats a directive, and "" is an empty argument.
@@ -88,7 +89,7 @@ standaloneService:
 sentinel: null
 
 # A ValidatingAdmissionPolicy that lets only the chart's Jobs remove pods. It is cluster-scoped, so set false if your permissions are
-# limited to a namespace. The default is true on Kubernetes 1.30 or later, unless Helm finds a StatefulSet that runs without it.
+# limited to a namespace. The default is true on Kubernetes 1.30 or later.
 scaleGuard: null
 
 networkPolicy:

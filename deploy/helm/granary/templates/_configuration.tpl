@@ -15,10 +15,10 @@ maxmemory auto
 {{- if include "granary.isCluster" . }}
 # A full node rejects writes. For a cache, use allkeys-hits to evict keys instead.
 maxmemory-policy noeviction
+# The server's defaults. A pod of 0.7.0 can read this file during an upgrade, and would otherwise ignore its append-only file.
 appendonly yes
-{{- if eq .Values.shape "three-nodes" }}
-# Each acknowledged write is on disk, so it survives a power failure of all pods.
 appendfsync always
+{{- if eq .Values.shape "three-nodes" }}
 # A failover repeats a popped job instead of losing it.
 pop-delivery at-least-once
 {{- end }}
@@ -37,6 +37,7 @@ sentinel-port 26379
 {{- else }}
 maxmemory-policy allkeys-hits
 save ""
+cluster-promise off
 {{- end }}
 
 # Probes and Prometheus.

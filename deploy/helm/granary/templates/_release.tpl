@@ -18,11 +18,9 @@ adopt its pods. A fullnameOverride may be the label of another chart's pods.
 {{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "granary.name" .) | toJson }}
 {{- end }}
 
-{{/* The name of the admission policy and its binding, if the release has them. The owner of an older release may lack the permissions. */}}
+{{/* The name of the admission policy and its binding, if the release has them. */}}
 {{- define "granary.scaleGuard" -}}
-{{- $live := include "granary.live" . | fromJson }}
-{{- $default := or (not $live) (dig "metadata" "annotations" "granary.io/scale-guard" "" $live) }}
-{{- $default = and $default (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
+{{- $default := semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
 {{- if and (include "granary.isCluster" .) (kindIs "bool" .Values.scaleGuard | ternary .Values.scaleGuard $default) }}
 {{- include "granary.name" . }}.{{ .Release.Namespace }}
 {{- end }}

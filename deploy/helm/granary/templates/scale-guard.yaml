@@ -1,6 +1,6 @@
 {{- /*
-Only the chart's Jobs may lower the number of pods, because they migrate the data first. The API server enforces this for every tool, also
-for a stored or replaced manifest. A scale to zero stops the cluster as a whole, and is allowed.
+Only the chart's Jobs and that of deploy/kubernetes/shrink.yaml may lower the number of pods, because they migrate the data first. The API
+server enforces this for every tool, also for a stored or replaced manifest. A scale to zero stops the cluster as a whole, and is allowed.
 */}}
 {{- define "granary.scaleGuardMetadata" -}}
 metadata:
@@ -30,10 +30,10 @@ spec:
     - expression: >-
         object.spec.?replicas.orValue(0) == 0
         || object.spec.replicas >= oldObject.spec.?replicas.orValue(0)
-        || request.userInfo.username == 'system:serviceaccount:{{ $.Release.Namespace }}:{{ $name }}-hooks'
+        || request.userInfo.username == 'system:serviceaccount:' + request.namespace + ':{{ $name }}-hooks'
       message: >-
-        this would remove pods that may hold data. Change the values shards and replicasEach, and upgrade or sync with the hooks,
-        which migrate the data first
+        this would remove pods that may hold data. With Helm, change the values shards and replicasEach, and upgrade or sync with the hooks.
+        With Kustomize, set replicas in statefulset.yaml to the current number of pods, or scale in with shrink.yaml
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

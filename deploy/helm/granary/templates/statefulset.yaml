@@ -1,9 +1,6 @@
 {{- $name := include "granary.name" . }}
 {{- $isCluster := include "granary.isCluster" . }}
 {{- $annotations := include "granary.fixed" . | fromYaml }}
-{{- with include "granary.scaleGuard" . }}
-{{- $_ := set $annotations "granary.io/scale-guard" . }}
-{{- end }}
 {{- /* The selector is immutable, and had no instance label before 0.7.0. */}}
 {{- $selector := include "granary.live" . | fromJson | dig "spec" "selector" "matchLabels" dict }}
 {{- $settings := list (include "granary.directives" .) (include "granary.tlsDirectives" .) (include "granary.secretData" .) -}}
@@ -79,7 +76,7 @@ spec:
             - name: GRANARY_BUS_SECRET
               {{- $bus := .Values.auth.busSecret }}
               valueFrom: {secretKeyRef: {name: {{ $bus | default (print $name "-bus") | quote }}, key: secret, optional: {{ empty $bus }}}}
-            # "on" enables strong consistency: docs/operating/consistency.md.
+            # Strong consistency: "on", "zones" or "off". The server's default is on: docs/operating/consistency.md.
             - {name: GRANARY_PROMISE, value: {{ include "granary.promise" . | quote }}}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -34,9 +34,6 @@
 {{- if and (eq .Values.shape "cache") (or (ne (include "granary.pods" .) "1") .Values.sentinel) }}
 {{- fail "A cache is one pod without Sentinel. For more, use another shape with directives.maxmemory-policy." }}
 {{- end }}
-{{- if and (has (include "granary.promise" .) (list "on" "zones")) (eq (include "granary.replicasEach" .) "0") }}
-{{- fail "Strong consistency needs a replica in each shard. Raise replicasEach, or set promise to off." }}
-{{- end }}
 {{- if not (regexMatch `^[1-9][0-9]*(Mi|(\.[0-9]+)?Gi)$` (toString .Values.memory)) }}
 {{- fail (printf "memory must be in Mi or Gi, such as 512Mi or 1Gi, not %v." .Values.memory) }}
 {{- end }}

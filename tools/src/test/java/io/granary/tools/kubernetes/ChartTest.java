@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetSpec;
@@ -66,8 +65,29 @@ class ChartTest {
         assertThat(node.rawValue("cluster-seed-nodes").split(",")).hasSize(pods);
         assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(voters);
         assertThat(node.rawValue("maxmemory-policy")).isEqualTo(policy);
-        assertThat(set.getTemplate().getSpec().getContainers().getFirst().getEnv().contains(new EnvVar("GRANARY_PROMISE", "on", null)))
-                .as("strong consistency").isEqualTo(pods > 1);
+        assertThat(node.rawValue("cluster-promise")).isEqualTo(pods > 1 ? "on" : "off");
+        assertThat(node.rawValue("appendonly")).isEqualTo(pods > 1 ? "yes" : "no");
+        assertThat(node.rawValue("appendfsync")).isEqualTo("always");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "zones", "off"})
+    void onlyAChosenPromiseReachesThePodsAndTheRunningCluster(String promise) throws IOException {
+        assertThat(render(SECRET)).contains("GRANARY_PROMISE, value: \"\"").doesNotContain("granary promise");
+        assertThat(render(SECRET, "--set=replicasEach=0,promise=" + promise))
+                .contains("GRANARY_PROMISE, value: \"" + promise + "\"", "granary promise shop-granary:6379 " + promise);
+    }
+
+    @Test
+    void aWriteQuorumInTheValuesOfTheLastReleaseKeepsItsStrength() throws IOException {
+        Manifests objects = Manifests.parse(render("--no-hooks", SECRET, "--set=directives.cluster-write-quorum=zones"));
+        assertThat(objects.configuration(folder, false).leastPromise().word()).isEqualTo("zones");
+    }
+
+    @Test
+    void aClusterWithoutSavePointsKeepsItsAppendOnlyFile() throws IOException {
+        Configuration node = Manifests.parse(render("--no-hooks", SECRET, "--set=directives.save=")).configuration(folder, false);
+        assertThat(Stream.of("save", "appendonly").map(node::rawValue)).containsExactly("", "yes");
     }
 
     @ParameterizedTest
@@ -101,7 +121,7 @@ class ChartTest {
         Path rendered = folder.resolve("rendered");
         run(Chart.DEPLOY.resolve("helm/render"), rendered.toString());
         try (Stream<Path> files = Files.walk(rendered)) {
-            assertThat(files.filter(Files::isRegularFile)).hasSize(12).allSatisfy(file ->
+            assertThat(files.filter(Files::isRegularFile)).hasSize(14).allSatisfy(file ->
                     assertThat(Chart.DEPLOY.resolve(rendered.relativize(file))).as("Change the chart, and run deploy/helm/render")
                             .hasSameTextualContentAs(file));
         }
@@ -155,8 +175,6 @@ class ChartTest {
         Configuration.check(checkedConfiguration(Chart.ALL_OPTIONS, "--set=auth.usersSecret=users,directives.logfile=/data/log"));
         assertThatThrownBy(() -> Configuration.check(checkedConfiguration(SECRET, "--set=shape=cache,directives.hz=often")))
                 .hasMessageContaining("integer");
-        InputStream contradiction = checkedConfiguration(SECRET, "--set=shape=cache,directives.cluster-linearizable-reads=yes");
-        assertThatThrownBy(() -> Configuration.check(contradiction)).hasMessageContaining("needs cluster mode");
     }
 
     private InputStream checkedConfiguration(String auth, String values) throws IOException {
@@ -248,7 +266,6 @@ class ChartTest {
             auth.previousPassword=old   | needs auth.password
             auth.users.shop=on >secret  | plaintext password
             shape=cache,shards=2        | A cache is one pod
-            replicasEach=0              | needs a replica in each shard
             directives.port=7000        | Remove directives.port
             directives.compression=yes,directives.rdbcompression=yes | needs storage.size
             backup.schedule=@daily      | needs backup.existingClaim

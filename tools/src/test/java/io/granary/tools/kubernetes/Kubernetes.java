@@ -126,11 +126,6 @@ final class Kubernetes implements AutoCloseable {
         return kubelet.pod("granary-0").exec(List.of(command)).finish(this::check);
     }
 
-    void scale(int pods) throws IOException {
-        kubectl("scale", "statefulset", "granary", "--replicas=" + pods);
-        rollout();
-    }
-
     void update() throws IOException {
         kubectl("rollout", "restart", "statefulset", "granary");
         rollout();

@@ -127,7 +127,7 @@ class KubernetesTest {
         }
     }
 
-    private static void assertGuarded(ThrowingCallable change) {
+    static void assertGuarded(ThrowingCallable change) {
         assertThatIOException().isThrownBy(change).withMessageContaining("would remove pods that may hold data");
     }
 
@@ -288,6 +288,7 @@ class KubernetesTest {
             pods.take("Helm adopts and upgrades the pods", () -> adopted.install("storage.size=" + storage,
                     "--values=" + Chart.DEPLOY.resolve("three-nodes/values.yaml"), "--take-ownership", "--server-side=false"));
             assertThat(adopted.pods()).allSatisfy(pod -> assertThat(pod.info("server").version()).isNotEqualTo(oldVersion));
+            assertGuarded(() -> kubernetes.kubectl("scale", "statefulset", "granary", "--replicas=2"));
             pods.take("Helm changes a field that kubectl has set", () -> adopted.upgrade("replicasEach=3"));
             assertThat(adopted.test()).contains("1 primary, 3 replicas");
             pods.verify();

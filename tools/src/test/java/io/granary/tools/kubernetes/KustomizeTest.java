@@ -83,16 +83,11 @@ class KustomizeTest {
         }
     }
 
-    /** The variable reaches a running cluster with one rollout, and the next rollout runs with the promise. */
+    /** The manifests do not mention the promise. */
     @Test
-    void aRolloutTurnsThePromiseOnAndKeepsIt() throws IOException {
+    void theClusterHasThePromiseAndARolloutKeepsIt() throws IOException {
         kubernetes.start(false);
         try (PodsUnderLoad pods = applyUnderLoad()) {
-            pods.take("the promise is turned on", () -> {
-                promise("on");
-                kubernetes.apply();
-                kubernetes.rollout();
-            });
             pods.take("an update", kubernetes::update);
             pods.verify();
             assertThat(kubernetes.exec("granary", "promise", FIRST)).contains("linearizable; each write is on two machines");
@@ -118,10 +113,6 @@ class KustomizeTest {
         assertThat(kubernetes.kubelet().pods()).hasSameElementsAs(pods);
         assertThat(kubernetes.kubectl("get", "pvc", "--no-headers", "--output=custom-columns=:spec.resources.requests.storage").lines())
                 .hasSize(6).containsOnly("2Gi");
-    }
-
-    private void promise(String value) throws IOException {
-        kubernetes.edit("statefulset.yaml", "GRANARY_PROMISE, value: \"\"", "GRANARY_PROMISE, value: \"" + value + "\"");
     }
 
     /** No machine has two copies of a shard, or two primaries. */
@@ -157,14 +148,21 @@ class KustomizeTest {
         kubernetes.start(false);
         try (PodsUnderLoad pods = applyUnderLoad()) {
             pods.take("two pods become a shard", () -> {
-                kubernetes.scale(8);
+                kubernetes.edit("statefulset.yaml", "replicas: 6", "replicas: 8");
+                kubernetes.apply();
+                kubernetes.rollout();
                 kubernetes.exec("sh", "-c", "granary reshape $(seq -f granary-%g.granary-nodes:6379 0 7) --shards 4 --replicas 1 --yes");
             });
             assertThat(kubernetes.exec("granary", "check", FIRST)).contains("4 primaries, 4 replicas").doesNotContain("own host");
+            kubernetes.edit("statefulset.yaml", "replicas: 8", "replicas: 6");
+            KubernetesTest.assertGuarded(kubernetes::apply);
+            KubernetesTest.assertGuarded(() -> kubernetes.kubectl("scale", "statefulset", "granary", "--replicas=6"));
             pods.take("the shard leaves", () -> {
                 runShrinkJob();
-                kubernetes.scale(6);
+                kubernetes.apply();
+                kubernetes.rollout();
             });
+            assertThat(kubernetes.kubelet().pods()).hasSize(6);
             // as Kubernetes repeats a Job whose pod was lost
             runShrinkJob();
             assertThat(kubernetes.exec("granary", "check", FIRST)).contains("3 primaries, 3 replicas");
@@ -175,7 +173,7 @@ class KustomizeTest {
     private void runShrinkJob() throws IOException {
         kubernetes.kubectl("apply", "-f", kubernetes.manifest("shrink.yaml"));
         kubernetes.kubectl("wait", "--for=condition=complete", "job/granary-shrink", "--timeout=1h");
-        kubernetes.kubectl("delete", "job", "granary-shrink");
+        kubernetes.kubectl("delete", "-f", kubernetes.manifest("shrink.yaml"));
     }
 
     @Test
@@ -223,7 +221,7 @@ class KustomizeTest {
         kubernetes.edit("granary.conf", last,
                 last + " granary-6.granary-nodes:6379 granary-7.granary-nodes:6379 granary-8.granary-nodes:6379");
         kubernetes.edit("granary.conf", "cluster-init-replicas 1", "cluster-init-replicas 2");
-        promise("zones");
+        kubernetes.edit("statefulset.yaml", "GRANARY_PROMISE, value: \"\"", "GRANARY_PROMISE, value: zones");
         kubernetes.edit("statefulset.yaml", "replicas: 6", "replicas: 9");
     }
 

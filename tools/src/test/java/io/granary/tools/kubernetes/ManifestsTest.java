@@ -3,6 +3,7 @@ package io.granary.tools.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
@@ -118,10 +119,21 @@ class ManifestsTest {
 
     @Test
     void theJobThatEmptiesPodsHasTheirPassword() throws IOException {
-        Manifests job = Manifests.parse(Files.readString(FOLDER.resolve("shrink.yaml")));
+        String objects = Files.readString(FOLDER.resolve("shrink.yaml"));
+        Manifests job = Manifests.parse(objects.substring(objects.lastIndexOf("---")));
         assertThat(job.all(Job.class)).hasSize(1).allSatisfy(each ->
                 assertThat(each.getSpec().getTemplate().getSpec().getContainers().getFirst().getEnv())
                         .contains(container.getEnv().getFirst()));
+    }
+
+    /** kubectl chooses the namespace after the files are rendered. */
+    @ParameterizedTest
+    @ValueSource(strings = {"kubernetes", "three-nodes"})
+    void theScaleGuardCoversThePodsInAnyNamespace(String name) throws IOException, InterruptedException {
+        List<JsonNode> guard = Manifests.built(FOLDER.resolveSibling(name)).all(JsonNode.class);
+        assertThat(guard).hasSize(2).noneMatch(object -> object.toString().contains("default"));
+        assertThat(guard.getFirst().at("/spec/matchConstraints/resourceRules/0/resourceNames/0").asText()).isEqualTo("granary");
+        assertThat(guard.getLast().at("/spec/policyName")).isEqualTo(guard.getFirst().at("/metadata/name"));
     }
 
     /** The controller of a rolling update ignores the budget, and pods that are down. */
