@@ -26,9 +26,18 @@ public record Blackout(boolean resumes, String text) {
     }
 
     private static Blackout of(Survival survival, List<List<NodeReport>> shards) {
-        if (shards.stream().flatMap(List::stream).anyMatch(node -> Durability.of(node) != Durability.DISK)) {
+        // other servers confirm no writes
+        List<Durability> weaker = shards.stream().flatMap(List::stream).filter(NodeReport::isGranary).map(Durability::of)
+                .filter(durability -> durability != Durability.DISK).distinct().toList();
+        if (weaker.equals(List.of(Durability.STARTING))) {
+            return new Blackout(false, "can lose writes until the append-only files are complete");
+        }
+        if (!weaker.isEmpty()) {
             return new Blackout(false, "can lose writes" + WAIT + "To avoid both, use appendonly yes and appendfsync always"
                     + (shards.stream().allMatch(shard -> shard.size() > 1) ? "" : ", with a replica in each shard"));
+        }
+        if (!shards.stream().flatMap(List::stream).allMatch(NodeReport::isGranary)) {
+            return new Blackout(false, "can lose writes if a replica with Redis or Valkey takes over");
         }
         String kept = "loses no acknowledged write";
         if (shards.stream().anyMatch(shard -> shard.stream().filter(Blackout::restartsIntact).count() < 2)) {

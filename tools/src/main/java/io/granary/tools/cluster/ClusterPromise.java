@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What a cluster promises now. The measure is the strongest setting of any node, from {@code cluster-promise} or another directive.
+ * What a cluster promises now. The measure is the strongest promise of any node, and the members decide whether it holds.
  * A node that does not answer counts as no copy.
  */
 public final class ClusterPromise {
@@ -38,6 +38,11 @@ public final class ClusterPromise {
         return known ? Optional.of(new ClusterPromise(survey)) : Optional.empty();
     }
 
+    /** Whether the cluster replicates asynchronously. */
+    public boolean isNone() {
+        return wanted.quorum() == Quorum.NO;
+    }
+
     /** Whether no node or shard falls short. */
     public boolean isKept() {
         return shortfalls().isEmpty();
@@ -45,16 +50,32 @@ public final class ClusterPromise {
 
     /** One line for people: {@code linearizable; each write is on two machines, on disk}. */
     public String text() {
-        if (wanted.quorum() == Quorum.NO) {
-            return "none; a failover can lose the last writes";
+        if (isPreparing()) {
+            return "preparing; strong consistency is about to begin";
+        }
+        if (isNone()) {
+            return "none; a failover can lose the last writes" + (survey.mixesReleases()
+                    ? ". Strong consistency begins when the upgrade is complete, unless it was turned off" : "");
         }
         List<String> shortfalls = shortfalls();
         if (!shortfalls.isEmpty()) {
             return "falls short: " + shortfalls.getFirst() + (shortfalls.size() > 1 ? " (and " + (shortfalls.size() - 1) + " more)" : "");
         }
         List<NodeReport> weaker = owners().flatMap(this::lessDurableReplicas).toList();
-        return (wanted.linearizable() ? "linearizable" : "no failover loses an acknowledged write") + copies()
+        return (wanted.position().isLinearizable() ? "linearizable" : "no failover loses an acknowledged write") + copies()
                 + (weaker.isEmpty() ? "" : "; the persistence of " + Phrases.addresses(weaker) + " is weaker than that of the primary");
+    }
+
+    private boolean isPreparing() {
+        return survey.answering().stream().flatMap(node -> NodePromise.of(node).stream())
+                .anyMatch(own -> own.position() == Promise.PREPARING);
+    }
+
+    /** Whether {@link #text} describes a state that the nodes are about to leave by themselves. */
+    boolean isChanging() {
+        return isPreparing() || uncountedReplica().isPresent()
+                || survey.answering().stream().anyMatch(node -> node.isGranary() && weakness(node).isPresent())
+                || (wanted.quorum() != Quorum.NO && survey.answering().stream().map(Durability::of).anyMatch(Durability.STARTING::equals));
     }
 
     /** The same for programs. */
@@ -62,7 +83,7 @@ public final class ClusterPromise {
         return ImmutableMap.of("switch", wanted.position().word(), "text", text(), "shortfalls", shortfalls());
     }
 
-    /** Each node that lacks a part of the promise, and then each shard whose writes may have one copy. */
+    /** Each node that lacks a part of the promise, and then each shard with replicas whose writes may have one copy. */
     public List<String> shortfalls() {
         List<String> found = new ArrayList<>();
         survey.answering().forEach(node -> weakness(node).ifPresent(found::add));
@@ -70,10 +91,10 @@ public final class ClusterPromise {
             survey.owners().stream().filter(owner -> !owner.reachable())
                     .forEach(owner -> found.add(owner.address() + " does not answer, and may have the only copy of some writes"));
         }
-        for (NodeReport primary : survey.answeringOwners()) {
+        for (NodeReport primary : isPreparing() ? List.<NodeReport>of() : survey.answeringOwners()) {
             if (counted(primary) >= 0 && primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA))) {
                 found.add(primary.address() + " has restarted, and may lack writes that a replica has");
-            } else if (counted(primary) == 0) {
+            } else if (counted(primary) == 0 && expectsReplica(primary)) {
                 found.add("no replica counts for " + primary.address() + ", so its new writes have one copy");
             } else if (counted(primary) > 0 && inSync(primary) == 0) {
                 found.add("no replica that counts for " + primary.address() + " is in sync, so its writes may have one copy");
@@ -82,12 +103,18 @@ public final class ClusterPromise {
         return found;
     }
 
-    /** The nodes that fall short. Only a comparison shows them if the promise comes from the directives of single nodes. */
+    /** A former primary that is down does not show its shard, but is still a member of it. */
+    private boolean expectsReplica(NodeReport primary) {
+        return wanted.quorum() == Quorum.ZONES || primary.info().text("in_sync_members").contains(",")
+                || primary.known().stream().anyMatch(entry -> entry.primaryId().equals(primary.id()));
+    }
+
+    /** The nodes that fall short. */
     List<Finding> findings() {
         List<Finding> found = new ArrayList<>();
         for (NodeReport node : survey.answering()) {
             weakness(node).ifPresent(text -> found.add(Finding.of(Kind.PROMISE_SHORT, node, text).then(
-                    NodePromise.of(node).isEmpty() ? Remedy.of(Action.UPGRADE, "Start it with Granary")
+                    NodePromise.of(node).isEmpty() ? Remedy.of(Action.UPGRADE, "Replace it with a node of Granary, or remove it")
                             : Remedy.of(Action.SET_PROMISE, "Run " + survey.command("promise", advisedPosition())))));
         }
         owners().forEach(primary -> lessDurableReplicas(primary).forEach(replica -> found.add(lessDurable(replica, primary))));
@@ -96,7 +123,8 @@ public final class ClusterPromise {
 
     /** Such a replica confirms writes that a loss of power takes from it. */
     private Stream<NodeReport> lessDurableReplicas(NodeReport primary) {
-        return counted(primary) < 0 ? Stream.empty() : survey.replicasOf(primary).stream().filter(Durability.of(primary)::exceeds);
+        return counted(primary) < 0 ? Stream.empty()
+                : survey.replicasOf(primary).stream().filter(NodeReport::isGranary).filter(Durability.of(primary)::exceeds);
     }
 
     private Finding lessDurable(NodeReport replica, NodeReport primary) {
@@ -117,10 +145,9 @@ public final class ClusterPromise {
             return Optional.empty();
         }
         if (own == null) {
-            return Optional.of(node.address() + " runs " + node.version() + ", which cannot keep the promise");
+            return Optional.of(node.address() + " runs " + node.version() + ", so a failover in its shard can lose the last writes");
         }
-        List<String> lines = own.lacking(wanted);
-        return lines.isEmpty() ? Optional.empty() : Optional.of(node.address() + " lacks " + String.join(" and ", lines));
+        return own.isWeakerThan(wanted) ? Optional.of(node.address() + " has a weaker promise than other nodes") : Optional.empty();
     }
 
     /** A replica that will count for the quorum of its primary, but does not count yet, as a sentence. It could not replace the primary. */
@@ -161,19 +188,22 @@ public final class ClusterPromise {
     }
 
     /**
-     * Requires that primaries can take slots over without breaking the promise.
+     * Requires that primaries would accept writes for new slots, and that those with Granary have the promise.
      *
-     * @param warning is told of each one that has no replica
+     * @param warning is told of each one that runs another server, or has no replica although other primaries have one
      */
     public void requireFitForSlots(Collection<String> ids, Consumer<String> warning) throws ClusterUnhealthy {
         for (NodeReport target : survey.primaries()) {
             if (wanted.position().isLinearizable() && ids.contains(target.id())) {
                 List<NodeReport> replicas = survey.replicasOf(target);
-                Optional<String> objection = weakness(target).or(() -> refusedWrites(target, replicas));
+                Optional<String> objection = weakness(target).filter(_ -> target.isGranary()).or(() -> refusedWrites(target, replicas));
                 if (objection.isPresent()) {
                     throw new ClusterUnhealthy(objection.get() + "; nothing was changed");
                 }
-                oneCopy(target, replicas).ifPresent(warning);
+                weakness(target).map(text -> "The promise falls short: " + text).ifPresent(warning);
+                if (owners().anyMatch(owner -> !survey.replicasOf(owner).isEmpty())) {
+                    oneCopy(target, replicas).ifPresent(warning);
+                }
             }
         }
     }
@@ -185,7 +215,7 @@ public final class ClusterPromise {
             return Optional.of("with min-replicas-to-write " + required + ", " + primary.address() + " takes no write with "
                     + Phrases.count(replicas.size(), "replica", "replicas") + ". Add one first, or lower the setting");
         }
-        return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary))
+        return wanted.position() != Promise.ZONES || !primary.isGranary() || !counting(primary, replicas, true).isEmpty()
                 ? Optional.empty()
                 : Optional.of("with the promise zones, " + primary.address()
                         + " takes no write without a replica in another availability-zone. Add one first, or run "
@@ -195,10 +225,10 @@ public final class ClusterPromise {
     /** The warning for a primary with a quorum that has only these replicas; empty if it has any. */
     Optional<String> oneCopy(NodeReport primary, List<NodeReport> replicas) {
         return counted(primary) < 0 || !replicas.isEmpty() ? Optional.empty()
-                : Optional.of("The promise falls short: " + primary.address() + " has no replica, so its keys have one copy");
+                : Optional.of(primary.address() + " has no replica, so its keys have one copy");
     }
 
-    static boolean isInOtherZone(NodeReport replica, NodeReport primary) {
+    private static boolean isInOtherZone(NodeReport replica, NodeReport primary) {
         return !replica.zone().isEmpty() && !primary.zone().isEmpty() && !replica.zone().equals(primary.zone());
     }
 
@@ -209,10 +239,10 @@ public final class ClusterPromise {
             return "";
         }
         String number = copies < NUMBERS.size() ? NUMBERS.get((int) copies) : Long.toString(copies);
+        String places = copies == 1 ? " node" : owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes";
         Durability weakest = owners().flatMap(owner -> survey.shardOf(owner).stream()).map(Durability::of)
                 .min(Comparator.naturalOrder()).orElseThrow();
-        return "; each write is " + (wanted.quorum() == Quorum.ZONES ? "in two zones"
-                : "on " + number + (owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes")) + ", " + weakest.text;
+        return "; each write is " + (wanted.quorum() == Quorum.ZONES ? "in two zones" : "on " + number + places) + ", " + weakest.text;
     }
 
     private boolean hasMachineForEachNode(NodeReport primary) {

@@ -34,12 +34,15 @@ public record Difference(String item, List<Address> nodes) {
     private record Contents(Address node, Map<String, String> items) {}
 
     /**
-     * Compares the nodes of a cluster that answered. The result is empty if they share nothing.
+     * Compares the nodes of a cluster that answered. The result is empty if they share nothing. Other servers are not compared, nor are
+     * the nodes that an upgrade has yet to restart, which have other defaults.
      *
      * @param survey the nodes; outsiders do not count
      */
     public static Optional<List<Difference>> among(Survey survey, Access access) {
-        List<Address> members = survey.members().answeringAddresses();
+        boolean mixed = survey.members().mixesReleases();
+        List<Address> members = survey.members().answering().stream()
+                .filter(node -> node.isGranary() && !(mixed && node.runsPreviousRelease())).map(NodeReport::address).toList();
         SortedSet<String> parts = new TreeSet<>();
         Together.map(members, address -> shared(address, access)).forEach(value -> parts.addAll(List.of(value.split(" "))));
         parts.remove("");
@@ -48,6 +51,21 @@ public record Difference(String item, List<Address> nodes) {
         }
         return Optional.of(compare(
                 Together.map(members, address -> contents(address, parts, access)).stream().flatMap(Optional::stream).toList()));
+    }
+
+    /** The content of each item that a node shares. It includes passwords, so never show it. */
+    public static Map<String, String> sharedBy(NodeReport node, Access access) {
+        String parts = shared(node.address(), access);
+        return parts.isEmpty() ? Map.of()
+                : contents(node.address(), new TreeSet<>(List.of(parts.split(" "))), access).map(Contents::items).orElse(Map.of());
+    }
+
+    /** The items of an earlier {@link #sharedBy} that a node no longer has in the same form, except directives that it does not know. */
+    public static List<String> lostBy(NodeReport node, Map<String, String> earlier, Access access) {
+        SortedSet<String> parts = new TreeSet<>(List.of(earlier.getOrDefault(SETTING + DIRECTIVE, "").split(" ")));
+        Map<String, String> now = contents(node.address(), parts, access).map(Contents::items).orElse(earlier);
+        return earlier.entrySet().stream().filter(item -> now.containsKey(item.getKey()) || !item.getKey().startsWith(SETTING))
+                .filter(item -> !item.getValue().equals(now.get(item.getKey()))).map(item -> ShownName.of(item.getKey())).toList();
     }
 
     /** Whether the nodes differ in the directive that says what they share. */

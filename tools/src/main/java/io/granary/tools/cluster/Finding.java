@@ -98,7 +98,7 @@ public record Finding(
         CERTIFICATE(false),
         /** The last backup that the nodes know of is some days old. */
         BACKUP_OLD(false),
-        /** A node lacks a directive of the promise that other nodes have, or the persistence of its primary. */
+        /** A node runs another server, or lacks the promise of the other nodes or the persistence of its primary. */
         PROMISE_SHORT(false),
         /** The loss of one node, machine or zone would stop the writes of some slots until an operator acts. */
         SURVIVAL_SHORT(false),

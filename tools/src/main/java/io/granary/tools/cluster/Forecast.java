@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.config.Promise;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.NodePromise.Quorum;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The survey that a planned layout would give once all its replicas are in sync. It has no rules of its own: {@link Survival} judges it as
@@ -21,7 +23,7 @@ public final class Forecast {
 
     /** The fields of INFO with the settings that decide when a shard takes writes. */
     private static final List<String> WRITE_SETTINGS =
-            List.of("promise", "write_quorum", "replica_exclusion", "min_replicas_to_write", "min_slaves_good_slaves");
+            List.of("promise", "write_quorum", "min_replicas_to_write", "min_slaves_good_slaves");
 
     private final Survey survey;
 
@@ -51,16 +53,21 @@ public final class Forecast {
         return voters.isEmpty() ? forecast : forecast.withVoters(voters);
     }
 
-    /** The forecast for a new cluster. */
-    public static Forecast of(Survey nodes, Placement placement, boolean strongConsistency) {
+    /**
+     * The forecast for a new cluster.
+     *
+     * @param chosen see {@link PromiseSwitch#choose}
+     */
+    public static Forecast of(Survey nodes, Placement placement, @Nullable Promise chosen) {
         Map<Address, NodeReport> reports = nodes.reports().stream().collect(Collectors.toMap(NodeReport::address, node -> node));
         List<Role> roles = nodes.reports().stream().map(node -> new Role(node,
                 reports.getOrDefault(placement.primaries().get(node.address()), node),
                 SlotSet.of(Stream.ofNullable(placement.slots().get(node.address())).toList()))).toList();
         NodeReport first = roles.stream().filter(role -> !role.slots.isEmpty()).findFirst().orElseThrow().node;
         Map<String, String> settings = new HashMap<>(first.info().fields());
-        if (strongConsistency && !first.info().text("promise").equals("zones")) {
-            settings.putAll(Map.of("promise", "on", "write_quorum", "majority", "replica_exclusion", "1"));
+        if (chosen != null && !(chosen == Promise.ON && first.info().text("promise").equals(Promise.ZONES.word()))) {
+            settings.put("promise", chosen.word());
+            settings.put("write_quorum", chosen == Promise.OFF ? "no" : chosen == Promise.ON ? "majority" : "zones");
         }
         return of(roles, settings);
     }
@@ -91,7 +98,7 @@ public final class Forecast {
         List<NodeReport> counting = ClusterPromise.counting(role.primary, replicas, quorum == Quorum.ZONES);
         fields.put("master_link_status", "up");
         fields.put("write_quorum_counted", counting.contains(role.node) ? "1" : "0");
-        fields.put("write_quorum_replicas", Integer.toString(quorum == Quorum.NO ? -1 : counting.size()));
+        fields.put("write_quorum_replicas", Integer.toString(quorum == Quorum.NO || !role.primary.isGranary() ? -1 : counting.size()));
         return new InfoText(fields);
     }
 

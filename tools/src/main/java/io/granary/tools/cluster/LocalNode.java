@@ -40,14 +40,13 @@ public final class LocalNode {
     private static final int LOG_LINES_TO_SHOW = 5;
     private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
-    private static final Set<String> PERSISTENCE = Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "pop-delivery");
+    private static final Set<String> PERSISTENCE =
+            Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "pop-delivery", "cluster-promise");
 
     private static final String CLUSTER_LINES = """
             cluster-enabled yes
             cluster-config-file nodes.conf
             cluster-node-timeout 5000
-            # A change of these on one node applies to all.
-            cluster-shared users functions settings
             # The one replica of a primary need not wait for others to share its first copy.
             repl-diskless-sync-delay 0
             # A primary that is stopped alone has its replica take over first; `granary down` stops all without that.

@@ -1,8 +1,6 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.config.Promise;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -10,11 +8,11 @@ import java.util.Optional;
  *
  * @param position the value of {@code cluster-promise}, as this node knows it
  * @param saved whether the node has this position on its disk
- * @param quorum the value of {@code cluster-write-quorum}
+ * @param quorum the write quorum in force. A node of release 0.7 can have one without a promise
  */
-record NodePromise(Promise position, boolean saved, Quorum quorum, boolean linearizable, boolean exclusion) {
+record NodePromise(Promise position, boolean saved, Quorum quorum) {
 
-    /** The values of {@code cluster-write-quorum}, the weakest first. */
+    /** The values of the field {@code write_quorum}, the weakest first. */
     enum Quorum {
         NO, MAJORITY, ZONES;
 
@@ -27,39 +25,28 @@ record NodePromise(Promise position, boolean saved, Quorum quorum, boolean linea
         }
     }
 
-    static final NodePromise NONE = new NodePromise(Promise.OFF, true, Quorum.NO, false, false);
+    static final NodePromise NONE = new NodePromise(Promise.OFF, true, Quorum.NO);
 
     /** Empty for a node that does not answer, and for other servers. */
     static Optional<NodePromise> of(NodeReport node) {
         InfoText info = node.info();
         Quorum quorum = Quorum.of(info.text("write_quorum"));
-        return Promise.of(info.text("promise")).map(position -> new NodePromise(position, info.number("promise_saved") == 1, quorum,
-                info.number("linearizable_reads") == 1, info.number("replica_exclusion") == 1));
+        return Promise.of(info.text("promise")).map(position -> new NodePromise(position, info.number("promise_saved") == 1, quorum));
     }
 
     /** The strongest value of each part among the nodes of a cluster. */
     static NodePromise strongest(Survey survey) {
         return survey.answering().stream().flatMap(node -> of(node).stream()).reduce(NONE, (one, two) -> new NodePromise(
-                higher(one.position, two.position), one.saved && two.saved, higher(one.quorum, two.quorum),
-                one.linearizable || two.linearizable, one.exclusion || two.exclusion));
+                higher(one.position, two.position), one.saved && two.saved, higher(one.quorum, two.quorum)));
     }
 
     private static <T extends Comparable<T>> T higher(T one, T two) {
         return one.compareTo(two) >= 0 ? one : two;
     }
 
-    /** The lines of a configuration that this node needs to keep the promise of another one. */
-    List<String> lacking(NodePromise wanted) {
-        List<String> lines = new ArrayList<>();
-        if (quorum.compareTo(wanted.quorum) < 0) {
-            lines.add("cluster-write-quorum " + (wanted.quorum == Quorum.ZONES ? "zones" : "majority"));
-        }
-        if (wanted.linearizable && !linearizable) {
-            lines.add("cluster-linearizable-reads yes");
-        }
-        if (wanted.position.isLinearizable() && !exclusion) {
-            lines.add("cluster-replica-exclusion yes");
-        }
-        return lines;
+    /** Whether this node promises less than another one. A node that is preparing is about to catch up, and reports it if it does not. */
+    boolean isWeakerThan(NodePromise other) {
+        return position != Promise.PREPARING && other.position != Promise.PREPARING
+                && (position.compareTo(other.position) < 0 || quorum.compareTo(other.quorum) < 0);
     }
 }

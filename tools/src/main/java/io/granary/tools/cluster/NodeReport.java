@@ -248,7 +248,7 @@ public record NodeReport(
     }
 
     /** Whether the node runs release 0.7, which shares a cluster with this version during an upgrade. */
-    boolean runsPreviousRelease() {
+    public boolean runsPreviousRelease() {
         return info.text("granary_version").startsWith("0.7.");
     }
 

@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.gossip.ReplicaPriority;
+import io.granary.node.config.Promise;
 import io.granary.tools.cluster.NodePromise.Quorum;
 import io.granary.tools.cluster.Remedy.Action;
 import java.util.ArrayList;
@@ -140,10 +141,11 @@ final class Outage {
 
     // ---- one shard ----
 
-    /** The replicas that have the data, and that count for the quorum if there is one. */
+    /** The replicas that have the data, and that count for the quorum if there is one. Another server takes over only if none counts. */
     private List<NodeReport> usable(NodeReport primary) {
-        return survey.replicasOf(primary).stream().filter(NodeReport::inStep)
-                .filter(replica -> ClusterPromise.counted(primary) < 0 || replica.info().number("write_quorum_counted") != 0).toList();
+        long counted = ClusterPromise.counted(primary);
+        return survey.replicasOf(primary).stream().filter(NodeReport::inStep).filter(replica -> counted < 0
+                || (replica.isGranary() ? counted > 0 && replica.info().number("write_quorum_counted") != 0 : counted == 0)).toList();
     }
 
     static boolean abstains(NodeReport replica) {
@@ -156,8 +158,8 @@ final class Outage {
         }
         List<NodeReport> left = remaining(usable(primary));
         long counted = ClusterPromise.counted(primary);
-        if (left.isEmpty() || counted == 0) {
-            return Optional.of(new Harm(usable(primary).isEmpty() || counted == 0 ? "it has no replica that can take over"
+        if (left.isEmpty()) {
+            return Optional.of(new Harm(usable(primary).isEmpty() ? "it has no replica that can take over"
                     : primary.address() + " has no replica elsewhere that can take over", oneMoreReplica(primary)));
         }
         if (2L * left.size() <= counted) {
@@ -187,10 +189,11 @@ final class Outage {
             return Optional.of(new Harm(refusal + "without a second copy, because " + last.address() + " runs " + last.version(),
                     Remedy.own("Finish the upgrade of all nodes")));
         }
-        // a new primary begins by waiting for all replicas that its predecessor has counted
-        if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
+        // Release 0.7 can have a quorum without the promise, and then excludes no replica by default. A new primary begins by waiting for
+        // all replicas that its predecessor has counted.
+        if (promise.position() == Promise.OFF && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
             return Optional.of(new Harm(refusal + "while it waits for a silent replica",
-                    Remedy.own("Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes"))));
+                    Remedy.own("Run " + survey.command("promise", "on"))));
         }
         return Optional.empty();
     }

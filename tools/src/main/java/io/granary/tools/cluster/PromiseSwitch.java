@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the promise of a running cluster on or off. One node gets each step, and the nodes share it. A step is complete when each node has
@@ -15,6 +16,7 @@ import java.util.function.Function;
 public final class PromiseSwitch {
 
     private static final int COUNTING_SECONDS = 3;
+    private static final int MEETING_SECONDS = 1;
     private static final int POLL_MS = 100;
 
     private final Survey before;
@@ -36,11 +38,12 @@ public final class PromiseSwitch {
      * @return the cluster afterwards
      */
     public Survey turnOn(Promise promise) throws IOException {
+        requireGranary();
         Optional<String> objection = objection(promise);
         if (objection.isPresent()) {
             throw new ClusterUnhealthy(objection.get() + "; nothing was changed");
         }
-        if (before.primaries().stream().anyMatch(primary -> NodePromise.of(primary).orElseThrow().quorum() == Quorum.NO)) {
+        if (before.primaries().stream().flatMap(primary -> NodePromise.of(primary).stream()).anyMatch(own -> own.quorum() == Quorum.NO)) {
             progress.accept("giving the primaries a quorum");
             turn(Promise.PREPARING);
         }
@@ -50,9 +53,20 @@ public final class PromiseSwitch {
         return awaitCountedReplicas();
     }
 
-    /** As {@link #turnOn}, but a cluster with the promise {@link Promise#ZONES} keeps it. */
-    public Survey requireOn() throws IOException {
-        return turnOn(NodePromise.strongest(before).position() == Promise.ZONES ? Promise.ZONES : Promise.ON);
+    /**
+     * Gives a cluster the promise that its creator has chosen. {@link Promise#ON} does not weaken {@link Promise#ZONES}.
+     *
+     * @param chosen null leaves the choice to the nodes
+     * @return the cluster afterwards
+     */
+    public Survey choose(@Nullable Promise chosen) throws IOException {
+        if (chosen == Promise.OFF) {
+            return turnOff();
+        }
+        if (chosen != null) {
+            turnOn(NodePromise.strongest(before).position() == Promise.ZONES ? Promise.ZONES : chosen);
+        }
+        return settled();
     }
 
     /**
@@ -61,33 +75,31 @@ public final class PromiseSwitch {
      * @return the nodes that have answered, afterwards
      */
     public Survey turnOff() throws IOException {
-        if (ClusterPromise.of(before).isEmpty()) {
-            throw new IOException("no node of this cluster knows cluster-promise, which needs Granary");
-        }
+        requireGranary();
         return turn(Promise.OFF);
     }
 
-    /** Changes nothing, and returns the cluster. Replicas that have just got their data have a moment to count for the quorum. */
+    private void requireGranary() throws IOException {
+        if (ClusterPromise.of(before).isEmpty()) {
+            throw new IOException("no node of this cluster knows cluster-promise, which needs Granary");
+        }
+    }
+
+    /** Changes nothing, and returns the cluster. New replicas and nodes that are preparing the promise have a moment to finish. */
     public Survey settled() throws IOException {
-        return poll(deadline.orSooner(COUNTING_SECONDS), now -> new ClusterPromise(now).uncountedReplica());
+        // nodes that have started with the files of an earlier release look like those with the promise off, until they have all met
+        poll(deadline.orSooner(MEETING_SECONDS), now -> ClusterPromise.of(now).filter(ClusterPromise::isNone).map(ClusterPromise::text));
+        return poll(deadline.orSooner(COUNTING_SECONDS), now -> Optional.of("the promise is changing")
+                .filter(_ -> new ClusterPromise(now).isChanging()));
     }
 
     private Optional<String> objection(Promise promise) {
         if (!before.healthy()) {
             return Optional.of("the cluster is not ok, and " + before.command("check", "") + " says why");
         }
-        for (NodeReport node : before.reports()) {
-            if (NodePromise.of(node).isEmpty()) {
-                return Optional.of(node.address() + " runs " + node.version() + ", and the promise needs Granary on all nodes");
-            }
-            boolean hasCopy = before.replicasOf(node).stream()
-                    .anyMatch(replica -> promise != Promise.ZONES || ClusterPromise.isInOtherZone(replica, node));
-            if (!node.slots().isEmpty() && !hasCopy) {
-                return Optional.of("the promise needs a replica of " + node.address()
-                        + (promise == Promise.ZONES ? " in another availability-zone" : ""));
-            }
-        }
-        return Optional.empty();
+        return before.owners().stream().filter(owner -> promise == Promise.ZONES && owner.isGranary())
+                .filter(owner -> ClusterPromise.counting(owner, before.replicasOf(owner), true).isEmpty()).findFirst()
+                .map(owner -> "the promise needs a replica of " + owner.address() + " in another availability-zone");
     }
 
     private Survey turn(Promise promise) throws IOException {
@@ -106,7 +118,8 @@ public final class PromiseSwitch {
         if (own == null) {
             return Optional.of(node.address() + " does not report its promise: " + (node.reachable() ? node.version() : node.problem()));
         }
-        if (own.position() != promise) {
+        // the nodes may take the second step by themselves
+        if (own.position() != promise && !(promise == Promise.PREPARING && own.position().isLinearizable())) {
             return Optional.of(node.address() + " has not got the promise of the other nodes, which needs their masterauth");
         }
         return own.saved() ? Optional.empty() : Optional.of(node.address() + " cannot save the promise");

@@ -149,6 +149,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return reports.stream().filter(NodeReport::reachable).toList();
     }
 
+    /** Whether some nodes run this release of Granary and others the previous one. */
+    boolean mixesReleases() {
+        return answering().stream().filter(NodeReport::isGranary).map(NodeReport::runsPreviousRelease).distinct().count() > 1;
+    }
+
     /** The addresses of the nodes that answered. */
     public List<Address> answeringAddresses() {
         return answering().stream().map(NodeReport::address).toList();

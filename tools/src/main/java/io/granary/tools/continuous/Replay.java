@@ -110,8 +110,8 @@ final class Replay {
         String databases = Integer.toString(Configuration.clusterDatabasesMax());
         ClusterPlan plan = ClusterPlan.of(1, 0, "--dir", scratch.toString(), "--appendonly", "yes", "--cluster-databases", databases,
                 "--appenddirname", FOLDER, "--appendfilename", NAME, "--appendfsync", "no", "--auto-aof-rewrite-percentage", "0",
-                "--dbfilename", RESULT, "--requirepass", password, "--maxmemory", "0", "--standalone-port", "0").atPort(NodePorts.next())
-                .in(_ -> Surroundings.MACHINE.with(new StoppedClock(time)));
+                "--dbfilename", RESULT, "--requirepass", password, "--maxmemory", "0", "--standalone-port", "0", "--cluster-promise", "off")
+                .atPort(NodePorts.next()).in(_ -> Surroundings.MACHINE.with(new StoppedClock(time)));
         try (EmbeddedCluster node = EmbeddedCluster.unformed(plan);
                 Connection connection = Connection.open(
                         Address.parse(node.node(0).address()), new Access(null, password, 0))) {

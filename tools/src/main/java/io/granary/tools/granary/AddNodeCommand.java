@@ -8,8 +8,8 @@ import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
+import io.granary.tools.cluster.Inheritance;
 import io.granary.tools.cluster.Joining;
-import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
@@ -70,16 +70,15 @@ final class AddNodeCommand implements Callable<Integer> {
                 throw new IOException("the new replica is too small; nothing was changed\n" + lack.get());
             }
             Joining joining = new Joining(survey, fresh, links);
-            JoiningPromise promise = new JoiningPromise(survey, fresh, links);
+            Inheritance inheritance = new Inheritance(survey, fresh, links);
             boolean added = !joining.isMember();
             if (added) {
                 requireServing(survey, fresh, primary != null);
-                promise.requirePossible();
                 join(joining, primary == null, deadline);
             }
-            promise.awaitTakenOver(deadline);
+            inheritance.awaitPromise(deadline);
             if (follows) {
-                promise.copySettings(primary).ifPresent(options.screen()::warn);
+                inheritance.copySettings(primary).ifPresent(options.screen()::warn);
                 options.screen().say("... waiting until it has the data of " + primary.address());
                 require(Joining.follow(fresh, primary, links, deadline), "has not the data of " + primary.address());
             }

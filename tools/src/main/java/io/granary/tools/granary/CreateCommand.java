@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.Promise;
 import io.granary.node.formation.Location;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
@@ -20,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,8 +47,8 @@ final class CreateCommand implements Callable<Integer> {
             description = "replicas per primary; leftover nodes become additional replicas (default: ${DEFAULT-VALUE})")
     private int replicas;
 
-    @Option(names = "--promise", description = PromiseCommand.OPTION + ". It does not enable the append-only file")
-    private boolean promise;
+    @Mixin
+    private PromiseOption promise = new PromiseOption();
 
     @Option(names = "--voters", description = VotersCommand.OPTION)
     private boolean voters;
@@ -62,8 +64,6 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), !options.nodeGiven(), "create takes its nodes as HOST:PORT, without -h, -p and -u");
         List<Address> addresses = nodes.stream().map(options::address).map(Address::resolved).distinct().toList();
         Usage.require(options.spec(), replicas >= 0, "--replicas must be 0 at least");
-        Usage.require(options.spec(), !promise || replicas > 0,
-                "--promise needs a replica of each primary: add --replicas 1, or --replicas 2 for one shard of three nodes");
         int least = PRIMARIES_LEAST * (1 + replicas);
         Usage.require(options.spec(), voters || addresses.size() >= least, "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least
                 + " nodes with --replicas " + replicas + ". With --voters, one primary is enough");
@@ -79,12 +79,15 @@ final class CreateCommand implements Callable<Integer> {
         Placement placement = placement(survey);
         List<Address> identified = survey.reports().stream().map(NodeReport::address).toList();
         Formation formation = new Formation(identified, placement, options.access(), text -> screen.say("... " + text));
-        Forecast forecast = Forecast.of(survey, placement, promise);
+        Forecast forecast = Forecast.of(survey, placement, promise.chosen());
         voters |= forecast.needsVoters();
         if (formation.isFormed()) {
             return finish(addresses, formation.awaitOk(deadline), false, deadline);
         }
         requirePossible(formation);
+        if (promise.chosen() == Promise.ZONES) {
+            requireSecondZones(placement);
+        }
         show(placement, screen);
         screen.say("Survives: " + (voters ? forecast.withBestVoters() : forecast).survival().text());
         options.consent().require(screen, "Form this cluster?");
@@ -111,6 +114,18 @@ final class CreateCommand implements Callable<Integer> {
         if (objection != null) {
             throw new IOException(objection + "; nothing was changed. Only empty nodes become a cluster: FLUSHALL and"
                     + " CLUSTER RESET make a node so");
+        }
+    }
+
+    private static void requireSecondZones(Placement placement) throws IOException {
+        Map<Address, Location> locations = placement.locations();
+        for (Address primary : placement.slots().keySet()) {
+            if (placement.primaries().entrySet().stream().filter(entry -> entry.getValue().equals(primary))
+                    .flatMap(entry -> Stream.of(primary, entry.getKey())).flatMap(node -> Stream.ofNullable(locations.get(node)))
+                    .map(Location::zone).filter(zone -> !zone.isEmpty()).distinct().count() < 2) {
+                throw new IOException("--promise zones needs a replica of " + primary
+                        + " in another availability-zone; nothing was changed");
+            }
         }
     }
 
@@ -143,8 +158,8 @@ final class CreateCommand implements Callable<Integer> {
             screen.say("... naming the voters");
             survey = new VoterSwitch(survey, options.access()).requireNamed(deadline);
         }
-        if (ok && promise) {
-            survey = new PromiseSwitch(survey, options.access(), deadline, text -> screen.say("... " + text)).requireOn();
+        if (ok) {
+            survey = new PromiseSwitch(survey, options.access(), deadline, text -> screen.say("... " + text)).choose(promise.chosen());
         }
         List<Finding> findings = Checkup.of(survey, 0);
         Map<String, Object> facts = CheckCommand.facts(survey, findings);
@@ -167,21 +182,7 @@ final class CreateCommand implements Callable<Integer> {
             screen.say("Voters: " + survey.voters().text());
             survey.voters().findings().forEach(screen::say);
         }
-        if (promise) {
-            screen.say(new ClusterPromise(survey));
-            warnOfMissingAof(survey, screen);
-        }
+        ClusterPromise.of(survey).ifPresent(screen::say);
         return ExitCode.OK;
-    }
-
-    /** Unlike {@code up}, this subcommand does not own the configuration files, so a setting would not outlast a restart. */
-    private static void warnOfMissingAof(Survey survey, Screen screen) {
-        List<String> without = survey.answering().stream().filter(node -> !node.isWitness() && node.info().number("aof_enabled") != 1)
-                .map(node -> node.address().toString()).toList();
-        if (!without.isEmpty()) {
-            screen.warn("--promise does not enable the append-only file, so a shard loses writes if all its nodes crash. Run "
-                    + survey.command("call", "CONFIG SET appendonly yes") + ", and add appendonly yes to the configuration of "
-                    + String.join(" ", without));
-        }
     }
 }

@@ -8,11 +8,11 @@ import picocli.CommandLine.TypeConversionException;
 /** A value of {@code granary up --shape}. The names and settings are those of the Helm chart. */
 enum LocalShape {
     CACHE(1, 0, "cluster-enabled no", "maxmemory auto", "maxmemory-policy allkeys-hits", "save \"\""),
-    THREE_NODES(3, 2, "appendfsync always", "pop-delivery at-least-once"),
+    THREE_NODES(3, 2, "pop-delivery at-least-once"),
     SHARDED(6, 1);
 
-    /** The chart's default memory of a pod. Only a cache needs a limit on this machine. */
-    static final String CACHE_MEMORY = "memory-limit 512mb";
+    /** An existing cache starts without these lines, too. The limit is the chart's default memory of a pod. */
+    static final List<String> OF_NEW_CACHE = List.of("memory-limit 512mb", "cluster-promise off");
 
     private final int nodes;
     private final int replicasEach;

@@ -7,22 +7,21 @@ import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code granary promise}: shows or changes what a cluster promises. The exit code is 3 if a node or shard falls short. */
+/** {@code granary promise}: shows or changes what a cluster promises. Without a change, the exit code is 3 if it falls short. */
 @Command(name = "promise",
         description = {
-            "Shows, enables or disables strong consistency.",
+            "Shows or changes strong consistency, which is on by default.",
             "With `on`, no failover loses an acknowledged write, reads from a primary are linearizable, and a shard continues without "
                     + "an unresponsive replica. With `zones`, every write is also stored in two availability zones. The command "
-                    + "returns when all nodes have applied and saved the setting. Nodes that join later inherit it."})
+                    + "returns when all nodes have applied and saved the setting. Nodes that join later inherit it. The guarantee "
+                    + "falls short in a shard with a Redis or Valkey member."})
 final class PromiseCommand implements Callable<Integer> {
-
-    /** Describes the option of the verbs that create a cluster. */
-    static final String OPTION = "enable strong consistency, like `granary promise on`";
 
     @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] [PROMISE]",
             description = "any node of the cluster (default: the cluster of `granary up`), then on, zones or off")
@@ -42,18 +41,16 @@ final class PromiseCommand implements Callable<Integer> {
                 ? change.turnOff() : change.turnOn(wanted))
                 .orElseThrow(() -> new IOException("no node of this cluster reports a promise, which only Granary has"));
         survey.unreachable().forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));
-        if (wanted == Promise.OFF) {
-            screen.say("The promise is off, and each node has its own directives again");
-        }
         screen.say(promise);
         promise.shortfalls().stream().skip(1).forEach(shortfall -> screen.say("  " + shortfall));
-        screen.print(ImmutableMap.of("ok", promise.isKept(), "promise", promise.facts()));
-        return promise.isKept() ? ExitCode.OK : ExitCode.UNHEALTHY;
+        boolean ok = wanted != null || promise.isKept();
+        screen.print(ImmutableMap.of("ok", ok, "promise", promise.facts()));
+        return ok ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
     private Promise position(String word) {
-        Promise promise = Promise.of(word).orElse(Promise.PREPARING);
-        Usage.require(options.spec(), promise != Promise.PREPARING, "the promise must be on, zones or off, not " + word);
-        return promise;
+        Optional<Promise> promise = PromiseOption.named(word);
+        Usage.require(options.spec(), promise.isPresent(), "the promise must be on, zones or off, not " + word);
+        return promise.orElseThrow();
     }
 }

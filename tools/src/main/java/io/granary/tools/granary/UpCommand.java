@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.Promise;
 import io.granary.tools.backup.ClusterCopy;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -52,8 +53,8 @@ final class UpCommand implements Callable<Integer> {
             "--standalone-servers", "--sentinel-port", "--replica-port", "--from");
 
     @Option(names = "--shape", paramLabel = "SHAPE",
-            description = "a setup of the Helm chart: cache (one node without cluster mode, which evicts keys), three-nodes (one shard "
-                    + "for a job queue, with Sentinel ports), or sharded (three shards). The last two have strong consistency")
+            description = "a setup of the Helm chart: cache (one node without cluster mode, which evicts keys and writes no "
+                    + "files), three-nodes (one shard for a job queue, with Sentinel ports), or sharded (three shards)")
     private @Nullable LocalShape shape;
 
     @Option(names = "--nodes", paramLabel = "N",
@@ -64,8 +65,8 @@ final class UpCommand implements Callable<Integer> {
             description = "replicas per primary in a new cluster (default: 1 if there is a witness or at least six nodes)")
     private @Nullable Integer replicas;
 
-    @Option(names = "--promise", description = PromiseCommand.OPTION + ". A new cluster also gets the append-only file")
-    private boolean promise;
+    @Mixin
+    private PromiseOption promise = new PromiseOption();
 
     @Option(names = "--voters", description = VotersCommand.OPTION)
     private boolean voters;
@@ -154,9 +155,8 @@ final class UpCommand implements Callable<Integer> {
         Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
-        Usage.require(spec, !promise || !LocalCluster.existing(data.path()).nodes().isEmpty() || replicas(cluster) > 0,
-                "--promise needs a replica of each primary: "
-                        + (count == ClusterVoters.USUAL ? "add --replicas 2 for one shard of three nodes" : "six nodes, or --replicas 1"));
+        Usage.require(spec, promise.chosen() != Promise.ZONES || !cluster.isNew(), "--promise zones needs nodes in two zones: start the "
+                + "cluster without it, and give each node an availability-zone");
         Usage.require(spec, !voters || witness || replicas != null || cluster.replicasByDefault() > 0 || !cluster.isNew(),
                 VotersCommand.NEEDS_REPLICAS);
         voters |= witness;
@@ -167,10 +167,6 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, access.password() != null || !hasDirective("requirepass"),
                 "this tool and the replicas need the password, too: use --password or --askpass in place of requirepass");
 
-        // a node makes its first append-only file from its RDB file, but an old append-only file would hide that
-        if (promise && !hasDirective("appendonly") && cluster.isNew()) {
-            directives.add("appendonly yes");
-        }
         cluster.configure(access,
                 node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)),
                         line("standalone-replica-port", reads.get(node)),
@@ -226,7 +222,8 @@ final class UpCommand implements Callable<Integer> {
             }
             promised.ifPresent(known -> screen.say("  promise   " + known.text()));
             named.ifPresent(known -> screen.say("  voters    " + known.text()));
-            survival.ifPresent(known -> screen.say("  survives  " + known.text()));
+            // without a promise, the cluster survives a loss but its last writes may not
+            survival.filter(_ -> promised.filter(ClusterPromise::isNone).isEmpty()).ifPresent(known -> screen.say("  survives  " + known.text()));
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
                 screen.say("  or        redis-cli -p " + standalonePort + password
@@ -260,9 +257,8 @@ final class UpCommand implements Callable<Integer> {
         nodes = present.nodes().isEmpty() ? wanted.nodes() : null;
         replicas = wanted.replicasEach();
         voters |= wanted == LocalShape.THREE_NODES;
-        promise |= !cache;
         directives.addAll(0, Stream.concat(wanted.directives().stream(),
-                        cache && present.nodes().isEmpty() ? Stream.of(LocalShape.CACHE_MEMORY) : Stream.empty())
+                        cache && present.nodes().isEmpty() ? LocalShape.OF_NEW_CACHE.stream() : Stream.empty())
                 .filter(line -> !hasDirective(line.split(" ", 2)[0])).toList());
     }
 
@@ -375,14 +371,13 @@ final class UpCommand implements Callable<Integer> {
         return replicas != null ? replicas : witness ? 1 : cluster.replicasByDefault();
     }
 
-    /** Names voters and turns the promise on, as far as the user has asked for it. Returns the cluster afterwards. */
+    /** Names voters and sets the promise, as far as the user has asked for it. Returns the cluster afterwards. */
     private Survey settle(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
         Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
         if (voters) {
             survey = new VoterSwitch(survey, access).requireNamed(deadline);
         }
-        PromiseSwitch change = new PromiseSwitch(survey, access, deadline, _ -> { });
-        return promise ? change.requireOn() : change.settled();
+        return new PromiseSwitch(survey, access, deadline, _ -> { }).choose(promise.chosen());
     }
 
     private static ClusterUnhealthy othersRun(String failure, LocalCluster cluster, Access access) {

@@ -2,9 +2,11 @@ package io.granary.tools.granary;
 
 import com.google.common.collect.ImmutableMap;
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Failover;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.upgrade.RestartCommand;
 import io.granary.tools.upgrade.RollingUpgrade;
@@ -99,7 +101,7 @@ final class UpgradeCommand implements Callable<Integer> {
             show(upgrade.remaining(survey), command);
             return ExitCode.OK;
         }
-        tell(run(upgrade, begun));
+        tell(new PromiseSwitch(run(upgrade, begun), options.access(), options.deadline(), _ -> { }).settled());
         return ExitCode.OK;
     }
 
@@ -148,6 +150,7 @@ final class UpgradeCommand implements Callable<Integer> {
         NodeReport any = survey.reports().getFirst();
         screen.say(screen.good("The upgrade is complete") + ": " + Table.counted(survey.reports().size(), "node runs", "nodes run") + " "
                 + any.build());
+        ClusterPromise.of(survey).ifPresent(screen::say);
         screen.print(ImmutableMap.of(
                 "ok", true, "version", any.version(), "build", any.build(), "restarts", restarts, "failovers", failovers));
     }

@@ -4,7 +4,6 @@ import io.granary.node.formation.Location;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Joining;
-import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
@@ -73,7 +72,6 @@ final class Preflight {
         return switch (step) {
             case Step.Add(String id) -> {
                 NodeReport node = roster.node(id);
-                new JoiningPromise(cluster, node, links).requirePossible();
                 boolean returns = cluster.find(node.self().primaryId()).isPresent();
                 yield returns ? Optional.empty() : new Joining(roster.all(), node, links).objection();
             }
@@ -94,12 +92,12 @@ final class Preflight {
         return MemoryLimit.lackAsPrimary(roster.node(id), roster.node(primary), false, cluster);
     }
 
-    /** A write quorum of zones needs two zones in each shard, and {@code min-replicas-to-write} a number of replicas. */
+    /** The promise {@code zones} needs two zones in each shard, and {@code min-replicas-to-write} a number of replicas. */
     private void requireWritable(Layout layout) throws IOException {
         for (Member owner : layout.owners()) {
             NodeReport node = roster.node(owner.id());
             if (!layout.spans(owner.id(), Location::zone) && start.allShardsSpan(Location::zone)
-                    && setting("cluster-write-quorum").equals("zones")) {
+                    && cluster.owners().getFirst().info().text("write_quorum").equals("zones")) {
                 throw refusal(node.address() + " would refuse writes without a replica in another zone");
             }
         }

@@ -6,8 +6,8 @@ import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Failover;
+import io.granary.tools.cluster.Inheritance;
 import io.granary.tools.cluster.Joining;
-import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
@@ -157,10 +157,9 @@ public final class Reshaping {
 
     /** A node may have joined by itself or in an interrupted run, so this is not a part of {@link #add}. */
     private void prepareForData(NodeReport node, Survey cluster, Links links) throws IOException {
-        JoiningPromise promise = new JoiningPromise(cluster, node, links);
-        promise.requirePossible();
-        promise.awaitTakenOver(deadline());
-        promise.copySettings(cluster.owners().getFirst()).ifPresent(operator::note);
+        Inheritance inheritance = new Inheritance(cluster, node, links);
+        inheritance.awaitPromise(deadline());
+        inheritance.copySettings(cluster.owners().getFirst()).ifPresent(operator::note);
     }
 
     private void migrate(Plan plan, Roster roster, Links links) throws IOException {

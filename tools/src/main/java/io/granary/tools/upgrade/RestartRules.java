@@ -17,7 +17,6 @@ import java.util.List;
 final class RestartRules {
 
     private static final String LEAST_REPLICAS = "min-replicas-to-write";
-    private static final String QUORUM = "cluster-write-quorum";
     /** How long a node may need to free its deleted keys after granary undo or MEMORY PURGE. */
     private static final int FREED_MS = 5000;
 
@@ -77,12 +76,10 @@ final class RestartRules {
         if (least.matches("\\d{1,9}") && left < Integer.parseInt(least)) {
             throw refused(primary, LEAST_REPLICAS + " " + least, replicas, "set " + LEAST_REPLICAS + " " + left + " on all nodes");
         }
-        // with a majority, the primary goes on without a replica whose process has ended
+        // with the promise on, the primary goes on without a replica whose process has ended
         long elsewhere = replicas.stream().filter(replica -> !replica.zone().equals(primary.zone())).count();
-        if (elsewhere < 2 && setting(primary, QUORUM, links).equals("zones")) {
-            boolean promised = setting(primary, Promise.DIRECTIVE, links).equals(Promise.ZONES.word());
-            throw refused(primary, QUORUM + " zones", replicas,
-                    promised ? "run " + survey.command("promise", "on") : "set " + QUORUM + " majority on all nodes");
+        if (elsewhere < 2 && primary.info().text("write_quorum").equals("zones")) {
+            throw refused(primary, Promise.DIRECTIVE + " zones", replicas, "run " + survey.command("promise", "on"));
         }
     }
 

@@ -190,6 +190,7 @@ public final class RollingUpgrade {
 
     private void restart(NodeReport node) throws IOException {
         news.restarting(node);
+        SharedState shared = SharedState.of(node, access);
         long startNs = System.nanoTime();
         Process process = command.start(node.address());
         Restart restart = new Restart(node, command.lineFor(node.address()));
@@ -207,6 +208,9 @@ public final class RollingUpgrade {
                     sawNewBuild |= !same;
                 }
                 news.restarted(node, restart.after(), (System.nanoTime() - startNs) / 1e9);
+                if (!accepted.unsaved()) {
+                    shared.requireKept(restart.after(), access);
+                }
                 return;
             }
             // a node with much data may load for long, so only the time without progress counts

@@ -10,7 +10,6 @@ import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.tools.granary.Run;
-import io.granary.tools.granary.StoryPromise;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients write in all shards during a continuous backup, while slots move and a primary stops. No second is missing. */
 @Tag("system")
-@Tag(StoryPromise.TAG)
 class EverySecondTest {
 
     private static final int PRIMARIES = 3;
@@ -31,8 +29,7 @@ class EverySecondTest {
     @Simulated
     void hasTheConfirmedWritesOfItsTime(@TempDir Path folder) throws IOException {
         ContinuousBackups backup = new ContinuousBackups(folder, List.of());
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(PRIMARIES, 1,
-                StoryPromise.directives("--cluster-write-quorum", "majority"));
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(PRIMARIES, 1);
                 ClusterClient client = new ClusterClient(cluster.nodes().stream().map(EmbeddedNode::port).toList(), new HashSet<>(),
                         REPLY_MS_MAX, () -> false)) {
             backup.begin(client);

@@ -63,12 +63,25 @@ class CreateVerbTest extends EmbeddedStories {
 
     @Simulated
     @Tag("system")
-    void oneOptionGivesAllNodesThePromise() throws IOException {
-        assertThat(Run.expecting(2, create(6, "--promise", "--yes")).err()).contains("needs a replica");
-
-        assertThat(Run.expecting(0, create(6, "--replicas", "1", "--promise", "--yes")).out())
+    void allNodesHaveThePromiseWithoutAnOption() throws IOException {
+        assertThat(Run.expecting(0, create(6, "--replicas", "1", "--yes")).out())
                 .contains("Promise: linearizable; each write is on two nodes");
         assertThat(tell(5, "INFO", "promise")).contains("promise:on", "promise_saved:1", "write_quorum_counted:1");
+    }
+
+    @Simulated
+    @Tag("system")
+    void theOptionChoosesThePromiseAndOnlyZonesNeedsReplicas() throws IOException {
+        assertThat(Run.expecting(2, create(3, "--promise", "preparing")).err()).contains("expected on, zones or off");
+        assertThat(Run.expecting(1, create(3, "--promise", "zones", "--yes")).err()).contains("needs a replica", "nothing was changed");
+
+        assertThat(Run.expecting(0, create(3, "--promise=off", "--yes")).out()).contains("Promise: none");
+        assertThat(tell(2, "INFO", "promise")).contains("promise:off", "promise_saved:1");
+
+        List<String> bare = new ArrayList<>(List.of(create(3)));
+        bare.add(1, "--promise");
+        assertThat(Run.expecting(0, bare.toArray(String[]::new)).out()).contains("Promise: linearizable; each write is on one node");
+        assertThat(Run.expecting(0, "check", cluster.node(0).address()).out()).doesNotContain("promise");
     }
 
     @Test

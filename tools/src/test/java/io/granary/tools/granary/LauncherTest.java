@@ -82,11 +82,12 @@ class LauncherTest {
     }
 
     @Test
-    void aNewClusterWithThePromiseHasTheAppendOnlyFileAndSaysWhatItSurvives() throws IOException {
+    void aNewClusterHasEachWriteOnDiskAndSaysWhatItSurvives() throws IOException {
         int port = NodePorts.next(4) + 1;
         try {
-            assertThat(printed("up", "--promise", "--nodes", "3", "--witness", "--port", Integer.toString(port)))
-                    .contains(":" + (port + 2) + " (witness)", "survives  the loss of any one node");
+            assertThat(printed("up", "--nodes", "3", "--witness", "--port", Integer.toString(port)))
+                    .contains(":" + (port + 2) + " (witness)", "survives  the loss of any one node",
+                            "promise   linearizable; each write is on two nodes, on disk");
             assertThat(tell(port, "INFO", "persistence")).contains("aof_enabled:1");
         } finally {
             assertThat(json("down").path("stopped").asInt()).isEqualTo(3);
@@ -104,8 +105,9 @@ class LauncherTest {
             assertThat(up.path("started").asInt()).isEqualTo(6);
             assertThat(tell(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
             assertThat(printed("status")).contains("The cluster is ok", first);
-            assertThat(up.path("promise").path("switch").asText()).isEqualTo("off");
-            assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes, in memory only");
+            assertThat(up.path("promise").path("switch").asText()).isEqualTo("on");
+            assertThat(printed("up", "--promise", "off")).contains("promise   none").doesNotContain("survives");
+            assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes, on disk");
 
             String report = printed("rebalance", "--weight", first + "=0", "--yes");
 
@@ -119,22 +121,45 @@ class LauncherTest {
     }
 
     @Test
+    void aDirectoryOfTheLastReleaseStartsWithItsDataAndGetsTheDefaults() throws IOException {
+        int port = NodePorts.next(3) + 1;
+        ProcessBuilder released = new ProcessBuilder(TestLauncher.ofLastRelease(folder).toString(), "granary.conf").inheritIO();
+        Path node = Files.createDirectories(folder.resolve("data/" + port));
+        Files.writeString(node.resolve("granary.conf"),
+                "port " + port + "\nbind 127.0.0.1\nlogfile granary.log\ncluster-enabled yes\ncluster-shared users functions settings\n");
+        Process process = released.directory(node.toFile()).start();
+        try {
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).ignoreExceptions().until(() -> tell(port, "PING").equals("PONG"));
+            tell(port, "CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+            await().ignoreExceptions().until(() -> tell(port, "SET", KEY_OF_SLOT_0, "value").equals("OK"));
+            process.destroy();
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> !process.isAlive());
+
+            assertThat(printed("up")).contains("promise   linearizable; each write is on one node, on disk");
+            assertThat(tell(port, "GET", KEY_OF_SLOT_0)).isEqualTo("value");
+        } finally {
+            process.destroyForcibly();
+            json("down");
+        }
+    }
+
+    @Test
     void newNodesGetDirectivesAndOthersMustHaveThem() throws IOException {
         int port = NodePorts.next();
         int sentinel = NodePorts.next();
         int metrics = NodePorts.next();
-        String quorum = "cluster-write-quorum majority";
+        String policy = "maxmemory-policy allkeys-lru";
         try {
-            JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port), "--directive", quorum,
-                    "--directive", "cluster-linearizable-reads yes", "--sentinel-port", Integer.toString(sentinel),
+            JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port), "--directive", policy,
+                    "--directive", "cluster-promise off", "--sentinel-port", Integer.toString(sentinel),
                     "--metrics-port", Integer.toString(metrics));
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
-            assertThat(json("call", "127.0.0.1:" + port, "CONFIG", "GET", "cluster-linearizable-reads").toString()).contains("yes");
+            assertThat(up.path("promise").path("switch").asText()).isEqualTo("off");
             assertThat(up.path("sentinels").get(0).asText()).isEqualTo("127.0.0.1:" + sentinel);
             assertThat(tell(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
             assertThat(shell("curl -fs http://" + up.path("metrics").get(0).asText() + "/readyz")).isEqualTo("ok\n");
 
-            JsonNode again = json("up", "--directive", quorum);
+            JsonNode again = json("up", "--directive", policy);
             assertThat(again.path("ok").asBoolean()).isTrue();
             assertThat(again.path("sentinels")).isEqualTo(up.path("sentinels"));
             assertThat(again.path("metrics")).isEqualTo(up.path("metrics"));

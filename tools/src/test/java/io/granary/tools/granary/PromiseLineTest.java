@@ -17,7 +17,7 @@ class PromiseLineTest extends EmbeddedStories {
 
     @BeforeEach
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--cluster-promise", "on");
+        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--cluster-shared", "");
         any = cluster.node(0).address();
         awaitLine("linearizable; each write is on two nodes, in memory only");
     }
@@ -32,6 +32,7 @@ class PromiseLineTest extends EmbeddedStories {
 
     @Simulated
     void itSaysWhenAWriteIsOnDisk() {
+        set("appendfsync", "everysec");
         set("appendonly", "yes");
         awaitLine("two nodes, in memory, and on disk about a second later");
         set("appendfsync", "always");

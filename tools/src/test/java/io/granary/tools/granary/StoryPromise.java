@@ -1,11 +1,10 @@
 package io.granary.tools.granary;
 
-import io.granary.slots.tier.Tier;
 import java.util.stream.Stream;
 
 /**
- * Lets the stories of a verb run with the promise as well as without it. Their class has the tag {@link #TAG}, and their clusters get the
- * {@link #directives}. The promise is on in {@link Tier#SOAK}, and with {@code -Dgranary.promise=true}.
+ * Lets the stories of a verb run without the promise as well as with it. Their class has the tag {@link #TAG}, and their clusters get the
+ * {@link #directives}. {@code -Dgranary.promise=false} turns the promise off.
  */
 public final class StoryPromise {
 
@@ -14,11 +13,11 @@ public final class StoryPromise {
     private StoryPromise() {}
 
     public static boolean isOn() {
-        return Tier.current() == Tier.SOAK || Boolean.getBoolean("granary.promise");
+        return Boolean.parseBoolean(System.getProperty("granary.promise", "true"));
     }
 
-    /** These arguments of a node, and the switch if it is on. */
+    /** These arguments of a node, and the switch if it is off. */
     public static String[] directives(String... others) {
-        return isOn() ? Stream.concat(Stream.of(others), Stream.of("--cluster-promise", "on")).toArray(String[]::new) : others;
+        return isOn() ? others : Stream.concat(Stream.of(others), Stream.of("--cluster-promise", "off")).toArray(String[]::new);
     }
 }

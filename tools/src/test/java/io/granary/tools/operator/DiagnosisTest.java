@@ -32,7 +32,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aRestartedPrimaryBlamesOnlyItsReplica() throws IOException {
-        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             fill(site);
             List<SimulatedServer> shard = site.shards().getLast();
             site.pause(shard.getLast());
@@ -47,7 +47,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aRestartedPrimaryWithoutAnInSyncSetBlamesNoZones() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 3, 1)) {
             List<SimulatedServer> shard = site.shards().getLast();
             shard.reversed().forEach(server -> site.kill(server, false));
             shard.getFirst().startWith("--cluster-promise", "on");
@@ -59,7 +59,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aReplicaThatLoadsItsFilesNeedsNoRepairOfTheNetwork() throws IOException, InterruptedException {
-        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             fill(site);
             SimulatedServer primary = site.shards().getLast().getFirst();
             SimulatedServer replica = site.shards().getLast().getLast();
@@ -83,7 +83,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aPrimaryThatRunsALongCommandIsNotDown() throws IOException {
-        try (Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, 3, 1, List.of("--enable-debug-command", "yes"))) {
+        try (Site site = new Site(folders, Setting.IN_MEMORY, NODE_TIMEOUT_MS, 3, 1, List.of("--enable-debug-command", "yes"))) {
             site.form();
             SimulatedServer busy = site.shards().getLast().getFirst();
             String other = site.servers().getFirst().address();
@@ -102,7 +102,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aPrimaryThatHangsIsDownOnceTheClusterRegardsItAsFailed() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 3, 0)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 3, 0)) {
             SimulatedServer hung = site.servers().getLast();
             site.pause(hung);
             Pause.ms(2L * NODE_TIMEOUT_MS);
@@ -114,7 +114,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aStandalonePortLacksNoSettingOfItsCluster() throws IOException {
-        try (Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, 3, 1, List.of("--pop-delivery", "at-least-once"))) {
+        try (Site site = new Site(folders, Setting.IN_MEMORY, NODE_TIMEOUT_MS, 3, 1, List.of("--pop-delivery", "at-least-once"))) {
             site.form();
             fill(site);
             for (SimulatedServer server : site.shards().getFirst()) {

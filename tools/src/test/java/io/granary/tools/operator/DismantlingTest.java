@@ -33,7 +33,7 @@ class DismantlingTest extends WithOperator {
     }
 
     private void dismantle(long pauseMs) throws IOException {
-        try (Site site = new Site(folders, Setting.PROMISE_ON_DISK, DEFAULT_NODE_TIMEOUT_MS, 3, 1, List.of())) {
+        try (Site site = new Site(folders, Setting.DEFAULT, DEFAULT_NODE_TIMEOUT_MS, 3, 1, List.of())) {
             site.form();
             SimulatedServer last = site.servers().getFirst();
             awaitQuorum(last);
@@ -64,7 +64,7 @@ class DismantlingTest extends WithOperator {
     /** The refused write has not run, so the primary has no unconfirmed write that would show it the absence of its replica. */
     @Simulated
     void anIsolatedPrimaryThatRefusesWritesRefusesFlushesToo() throws IOException {
-        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             awaitQuorum(primary);
             site.servers().stream().filter(other -> other != primary).forEach(site::pause);
@@ -77,7 +77,7 @@ class DismantlingTest extends WithOperator {
     }
 
     private void requireRefusalInIsolation(Object... command) throws IOException {
-        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             awaitQuorum(primary);
             site.servers().stream().filter(other -> other != primary).forEach(site::pause);
@@ -90,7 +90,7 @@ class DismantlingTest extends WithOperator {
 
     @Simulated
     void aPrimaryWithItsLeaseAcknowledgesNoFlushThatItsReplicaLacks() throws IOException {
-        try (Site site = formed(Setting.MAJORITY, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             awaitQuorum(primary);
             site.pause(site.shards().getFirst().getLast());

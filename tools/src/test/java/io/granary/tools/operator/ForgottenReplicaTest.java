@@ -41,7 +41,7 @@ class ForgottenReplicaTest extends WithOperator {
     private void form(Setting setting) throws IOException {
         formAlone(setting);
         replica = addReplica();
-        if (!setting.hasSwitch()) {
+        if (!setting.hasPromise()) {
             granary(0, "promise " + primary.address() + " on");
         }
         writeLater();
@@ -54,7 +54,7 @@ class ForgottenReplicaTest extends WithOperator {
     }
 
     private void formAndSetBack() throws IOException {
-        form(Setting.PROMISE_ON_DISK);
+        form(Setting.DEFAULT);
         setBack();
     }
 
@@ -124,7 +124,7 @@ class ForgottenReplicaTest extends WithOperator {
     /** The replica has the higher offset. But the primary has reserved a later term since they met, so it keeps its role. */
     @Simulated
     void theWritesOfBothNodesStayIfThePrimaryRestartsWithALowerOffset() throws IOException {
-        form(Setting.PROMISE_ON_DISK);
+        form(Setting.DEFAULT);
         Site.call(primary.port(), "SET", "other", LONG_VALUE);
         setBack();
         write("forked");
@@ -153,14 +153,14 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheFolderIsOlderThanThePromise() throws IOException {
-        form(Setting.SYNCED);
+        form(Setting.ASYNCHRONOUS);
         setBack();
         keepReplica();
     }
 
     @Simulated
     void theWritesStayIfTheFolderHasNoData() throws IOException {
-        form(Setting.PROMISE);
+        form(Setting.IN_MEMORY);
         primary.kill(true);
         alone.restore();
         Files.deleteIfExists(primary.folder().resolve("dump.rdb"));
@@ -173,7 +173,7 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheReplicaCannotSaveThatItsFirstSyncIsOver() throws IOException {
-        formAlone(Setting.PROMISE);
+        formAlone(Setting.IN_MEMORY);
         Site.call(primary.port(), "CONFIG", "SET", "repl-diskless-sync-delay", "5");
         replica = site.newServer("", Site.OLD_PASSWORD);
         String id = primary.view().myself().id().hex();
@@ -190,7 +190,7 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheFolderIsOlderThanTheCluster() throws IOException {
-        formFromBlankFolders(Setting.PROMISE_ON_DISK, false);
+        formFromBlankFolders(Setting.DEFAULT, false);
         setBack();
 
         meet();
@@ -200,7 +200,7 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheFolderNamesAnotherShard() throws IOException {
-        formFromBlankFolders(Setting.PROMISE_ON_DISK, true);
+        formFromBlankFolders(Setting.DEFAULT, true);
 
         setBack();
 
@@ -210,7 +210,7 @@ class ForgottenReplicaTest extends WithOperator {
     /** No file of this primary names a history. */
     @Simulated
     void theWritesStayIfAPrimaryWithoutDataAndSlotsRestarts() throws IOException {
-        formFromBlankFolders(Setting.PROMISE, false);
+        formFromBlankFolders(Setting.IN_MEMORY, false);
         setBack();
         meet();
 
@@ -221,7 +221,7 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheFolderKnowsOnlyARemovedNode() throws IOException {
-        site = formed(Setting.PROMISE_ON_DISK, 1, 1);
+        site = formed(Setting.DEFAULT, 1, 1);
         primary = site.servers().getFirst();
         SimulatedServer removed = site.servers().getLast();
         String id = removed.view().myself().id().hex();
@@ -304,7 +304,7 @@ class ForgottenReplicaTest extends WithOperator {
     /** After two rewrites and restarts, only the file of the primary names the history of the replica. */
     @Simulated
     void aRemovedReplicaWithoutLaterWritesIsNotRefused() throws IOException {
-        form(Setting.PROMISE_ON_DISK);
+        form(Setting.DEFAULT);
         String id = Site.call(replica.port(), "CLUSTER", "MYID").text();
         primary.host().cutTowards(replica.host());
         replica.host().cutTowards(primary.host());

@@ -21,7 +21,7 @@ class FullVolumeTest extends WithOperator {
 
     @Simulated
     void aPrimaryWithAFullVolumeFailsOverAndResynchronizes() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             SimulatedServer replica = site.shards().getFirst().getLast();
             Site.call(primary.port(), "CONFIG", "SET", "rdbcompression", "no");

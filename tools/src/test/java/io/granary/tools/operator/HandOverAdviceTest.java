@@ -74,7 +74,7 @@ class HandOverAdviceTest extends WithOperator {
 
     @Simulated
     void fixNamesAHandOverThatOnlyWaits() throws IOException {
-        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        moveUntilTheGrant(Setting.DEFAULT, 3, 1);
         target.disk().syncMs(60_000);
         Site.call(site.shards().get(1).getLast().port(), "CONFIG", "SET", "cluster-replica-no-failover", "yes");
 
@@ -90,7 +90,7 @@ class HandOverAdviceTest extends WithOperator {
     void machinesAreLostForGood() throws IOException {
         long turn = Simulation.seed() - 1;
         Loss loss = Loss.values()[Math.floorMod(turn / 2, Loss.values().length)];
-        moveUntilTheGrant(Setting.PROMISE_ON_DISK, loss.shards, 1);
+        moveUntilTheGrant(Setting.DEFAULT, loss.shards, 1);
         boolean claimed = turn % 2 != 0;
         if (claimed) {
             until(() -> !source.view().isMine(FIRST));
@@ -113,7 +113,7 @@ class HandOverAdviceTest extends WithOperator {
     void onlyTheReplicaOfTheLostTargetKnowsItsClaim() throws IOException {
         // so many that the plan of fix gives the last of them to the third primary
         moved = SlotSet.parse("1-100");
-        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        moveUntilTheGrant(Setting.DEFAULT, 3, 1);
         SimulatedServer replica = site.shards().get(1).getLast();
         until(() -> target.view().isMine(FIRST));
         beHeardOnlyBy(target, replica);
@@ -133,7 +133,7 @@ class HandOverAdviceTest extends WithOperator {
         List<Fault> faults = Stream.generate(() -> Fault.random(random)).filter(fault -> OF_MACHINES.contains(fault.kind()))
                 .limit(random.nextInt(1, FAULTS_MAX + 1)).toList();
         moved = random.nextInt(4) == 0 ? SlotSet.parse("0-5460") : moved;
-        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        moveUntilTheGrant(Setting.DEFAULT, 3, 1);
         Pause.ms(random.nextInt(6 * SYNC_MS));
         for (Fault fault : Simulation.steps(faults)) {
             Simulation.note(fault.toString());
@@ -148,7 +148,7 @@ class HandOverAdviceTest extends WithOperator {
     @Tag("soak")
     void aSuccessorThatOnlyTheSourceHasHeardIsLost() throws IOException {
         // with a write quorum, neither replica would be elected without the other
-        moveUntilTheGrant(Setting.SYNCED, 6, 2);
+        moveUntilTheGrant(Setting.ASYNCHRONOUS, 6, 2);
         SimulatedServer successor = site.shards().get(1).get(1);
         SimulatedServer sibling = site.shards().get(1).get(2);
         List<SimulatedServer> ofSource = site.shards().getFirst();
@@ -183,7 +183,7 @@ class HandOverAdviceTest extends WithOperator {
 
     /** A replica of the source gets votes during the grant, and dies before it hears them. Returns this replica. */
     private SimulatedServer contestTheSource() throws IOException {
-        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        moveUntilTheGrant(Setting.DEFAULT, 3, 1);
         SimulatedServer candidate = site.shards().getFirst().getLast();
         site.cut(source, target);
         site.servers().stream().filter(server -> server != candidate).forEach(server -> server.host().cutTowards(candidate.host()));

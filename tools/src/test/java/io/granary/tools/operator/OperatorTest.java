@@ -82,7 +82,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void refusedConnectionsAndAnOlderFolderCostNoWrite() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             site.takeSnapshots();
@@ -99,7 +99,7 @@ class OperatorTest extends WithOperator {
     @Simulated
     void theFailoverIsNamedIfAPrimaryWaitsForAReplicaThatNeverStands() throws IOException {
         for (int shards : List.of(1, 3)) {
-            try (Site site = formed(shards == 1 ? Setting.PROMISE : Setting.DEFAULT, shards, 1)) {
+            try (Site site = formed(shards == 1 ? Setting.IN_MEMORY : Setting.ASYNCHRONOUS_IN_MEMORY, shards, 1)) {
                 Clients clients = new Clients(site);
                 clients.fill();
                 clients.work(true);
@@ -118,7 +118,7 @@ class OperatorTest extends WithOperator {
     /** The clone does not step in either while the original restarts. */
     @Simulated
     void aCloneIsNamedAndChangesNothing() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             for (SimulatedServer original : List.of(site.servers().getFirst(), site.servers().getLast())) {
@@ -146,7 +146,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void theCopyOfASilentMachineIsAccepted() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 1, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 1, 1)) {
             new Clients(site).fill();
             site.lose(site.servers().getLast(), true);
             SimulatedServer moved = site.startClone(site.servers().getLast());
@@ -159,7 +159,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void fixDoesNotWaitForAPrimaryWhoseReplicaIsLost() throws IOException {
-        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             new Fault(Kind.LOST_DURING_STOP, 0, false, 0).strike(site);
@@ -177,7 +177,8 @@ class OperatorTest extends WithOperator {
     /** The operator restores the primary as with Redis, but the replica has later data. */
     @Simulated
     void aReplacedDataFileIsKeptAndNamed() throws IOException {
-        for (Setting setting : List.of(Setting.DEFAULT, Setting.APPEND_ONLY, Setting.PROMISE, Setting.PROMISE_ON_DISK)) {
+        for (Setting setting : List.of(
+                Setting.ASYNCHRONOUS_IN_MEMORY, Setting.ASYNCHRONOUS_EVERY_SECOND, Setting.IN_MEMORY, Setting.DEFAULT)) {
             try (Site site = formed(setting, 1, 1)) {
                 SimulatedServer primary = site.servers().getFirst();
                 String name = setting.hasAppendOnlyFile() ? "appendonlydir" : "dump.rdb";
@@ -203,7 +204,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void theStandalonePortOfAReplacedOwnerIsNamedWhileItIsCutOff() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             new Fault(Kind.BOOT, 0, false, 0).strike(site);
@@ -214,7 +215,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void aHangingDiskIsNamedIfItPreventsAnElection() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             site.shards().getFirst().getLast().disk().hang(false);
@@ -225,7 +226,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void aHangingDiskIsNamedIfItHidesThatThereIsRoomAgain() throws IOException {
-        for (Setting setting : List.of(Setting.PROMISE_ON_DISK, Setting.PROMISE)) {
+        for (Setting setting : List.of(Setting.DEFAULT, Setting.IN_MEMORY)) {
             try (Site site = formed(setting, 1, 1)) {
                 Clients clients = new Clients(site);
                 clients.fill();
@@ -239,7 +240,7 @@ class OperatorTest extends WithOperator {
     /** A node does not try its login at a peer that is silent, so it has to do so when the peer returns. */
     @Simulated
     void aWrongLoginIsKnownAgainWhenTheOwnerOfTheStandaloneServerReturns() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 2, 0)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 2, 0)) {
             SimulatedServer owner = site.servers().getFirst();
             new Fault(Kind.HALF_CHANGED_PASSWORD, 0, true, 0).strike(site);
             site.pause(owner);
@@ -255,7 +256,7 @@ class OperatorTest extends WithOperator {
     /** Nothing has changed on the other nodes, so they have no reason to try their login. */
     @Simulated
     void aClientThatTheOwnerRefusesIsKnownAtOnce() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 3, 0)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 3, 0)) {
             Pause.ms(LONG_MS);
             Site.call(site.servers().getFirst().port(), "CONFIG", "SET", "requirepass", Site.NEW_PASSWORD);
             new Clients(site).crowd();
@@ -270,7 +271,7 @@ class OperatorTest extends WithOperator {
     /** The paused replica does not answer the trial login of its primary. */
     @Simulated
     void aPausedNodeDoesNotDelayTheTrialLoginsAtOtherNodes() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 2, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 2, 1)) {
             int primary = site.shards().getLast().getFirst().port();
             Site.call(primary, "CONFIG", "SET", "masterauth", "wrong");
             Pause.ms(3 * Problems.PERIOD_MS);
@@ -287,7 +288,7 @@ class OperatorTest extends WithOperator {
     /** {@code add-node} refuses a cluster in which a node has no majority. */
     @Simulated
     void aPartitionIsRepairedBeforeAReplicaIsAdded() throws IOException {
-        try (Site site = formed(Setting.ZONES, 2, 1)) {
+        try (Site site = formed(Setting.ZONES_IN_MEMORY, 2, 1)) {
             site.cut(site.servers().get(1), site.servers().get(2));
             site.lose(site.servers().get(3), false);
             repair(site, new Clients(site), operator(site));
@@ -298,7 +299,7 @@ class OperatorTest extends WithOperator {
     /** A higher config epoch would let the replaced primary take its slots back, without the writes of its successor. */
     @Simulated
     void fixChangesNothingWhileThePrimariesDoNotReachEachOther() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 3, 1)) {
             SimulatedServer former = site.servers().getFirst();
             new Fault(Kind.PARTITION, 0, true, 0).strike(site);
             Pause.ms(3L * site.nodeTimeoutMs());
@@ -317,7 +318,7 @@ class OperatorTest extends WithOperator {
     /** The replica cannot learn of the new owner. */
     @Simulated
     void aPartitionIsRepairedBeforeSlotsGetAnOwner() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 1, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 1, 1)) {
             new Fault(Kind.PARTITION, 0, true, 0).strike(site);
             new Fault(Kind.UNOWNED_SLOTS, 0, true, 0).strike(site);
             repair(site, new Clients(site), operator(site));
@@ -327,7 +328,7 @@ class OperatorTest extends WithOperator {
     /** If the former primary kept these slots, it and its successor would contest each other, and no primary would get a lease. */
     @Simulated
     void aReplacedPrimaryReturnsWithSlotsThatTheOthersHaveForgotten() throws IOException {
-        try (Site site = formed(Setting.LINEARIZABLE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             site.kill(site.servers().getFirst(), true);
@@ -342,7 +343,7 @@ class OperatorTest extends WithOperator {
     /** Three of the dead members stay contested, and each heartbeat names them. */
     @Simulated
     void aNodeJoinsAClusterWhoseMembersAreMostlyDead() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 3, 1)) {
             Stream.of(0, 2).forEach(primary -> {
                 site.lose(site.servers().get(primary), false);
                 Pause.ms(3L * site.nodeTimeoutMs());
@@ -360,7 +361,7 @@ class OperatorTest extends WithOperator {
     /** The key of the slot can move only when its primary takes writes again. */
     @Simulated
     void aReplicaIsAddedAlthoughASlotIsOpen() throws IOException {
-        try (Site site = formed(Setting.ZONES, 2, 1)) {
+        try (Site site = formed(Setting.ZONES_IN_MEMORY, 2, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             new Fault(Kind.OPEN_SLOT, 0, true, 0).strike(site);
@@ -373,7 +374,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void aMoveKeyByKeyIsFinishedAfterItsSourceHasFailed() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             new Fault(Kind.OPEN_SLOT, 0, true, 0).strike(site);
@@ -387,7 +388,7 @@ class OperatorTest extends WithOperator {
 
     @Simulated
     void aNodeWithoutAClusterAsksForNoReplica() throws IOException {
-        try (Site site = new Site(folders, Setting.ZONES, NODE_TIMEOUT_MS, 1, 0, List.of())) {
+        try (Site site = new Site(folders, Setting.ZONES_IN_MEMORY, NODE_TIMEOUT_MS, 1, 0, List.of())) {
             Pause.ms(LONG_MS);
             assertThat(Reported.in(Site.call(site.servers().getFirst().port(), "PROBLEMS"))).extracting(Reported::code)
                     .containsExactly("no-cluster");
@@ -397,7 +398,7 @@ class OperatorTest extends WithOperator {
     /** The bus is cut, so the members still know the address. */
     @Simulated
     void aNodeOfAnotherClusterAtTheAddressOfAMemberGetsNoCommand() throws IOException {
-        try (Site site = formed(Setting.DEFAULT, 1, 1)) {
+        try (Site site = formed(Setting.ASYNCHRONOUS_IN_MEMORY, 1, 1)) {
             SimulatedServer primary = site.servers().getFirst();
             SimulatedServer stranger = site.servers().getLast();
             String member = Site.call(stranger.port(), "CLUSTER", "MYID").text();

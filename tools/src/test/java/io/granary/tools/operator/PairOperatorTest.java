@@ -78,7 +78,7 @@ class PairOperatorTest extends TwoSites {
     void theAdviceMakesThePairWhole() throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         pair(SHAPES.get(random.nextInt(SHAPES.size())), SHAPES.get(random.nextInt(SHAPES.size())),
-                "--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority");
+                "--appendonly", "yes");
         repair();
         long choice = Simulation.seed();
         for (int left = random.nextInt(DISASTERS_MAX); left >= 0; left--, choice = random.nextLong()) {

@@ -27,7 +27,7 @@ class PasswordRotationTest extends WithOperator {
 
     @Simulated
     void nodesAndClientsAreAcceptedThroughoutARotation() throws IOException {
-        try (Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, 1, 2, List.of())) {
+        try (Site site = new Site(folders, Setting.DEFAULT, NODE_TIMEOUT_MS, 1, 2, List.of())) {
             site.form();
             Clients clients = new Clients(site);
             for (String previous : List.of(Site.OLD_PASSWORD, "")) {

@@ -40,7 +40,7 @@ class PlannedToleranceTest extends WithOperator {
 
     @Simulated
     void aFourthShardOnThreeMachinesGetsVoters() throws IOException {
-        try (Site site = site(Setting.PROMISE, 3, "abbccaab")) {
+        try (Site site = site(Setting.DEFAULT, 3, "abbccaab")) {
             site.form();
             site.newServer("", Site.OLD_PASSWORD);
             site.newServer("", Site.OLD_PASSWORD);
@@ -52,7 +52,7 @@ class PlannedToleranceTest extends WithOperator {
     @Simulated
     void aNewClusterOfFourShardsOnThreeMachinesGetsVoters() throws IOException {
         try (Site site = site(Setting.DEFAULT, 4, "abcabcab")) {
-            Run created = run(0, site, "create", "--replicas 1 --promise");
+            Run created = run(0, site, "create", "--replicas 1");
             assertThat(created.out()).containsSubsequence(ANY_MACHINE, "naming the voters");
             assertThat(created.err()).contains("does not enable the append-only file");
             assertSurvivesMachineA(site);
@@ -74,7 +74,7 @@ class PlannedToleranceTest extends WithOperator {
 
     @Simulated
     void aReshapeDoesNotWaitForAReplicaThatNeverFailsOver() throws IOException {
-        try (Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, 1, 2, List.of(), "abc")) {
+        try (Site site = new Site(folders, Setting.DEFAULT, NODE_TIMEOUT_MS, 1, 2, List.of(), "abc")) {
             site.form();
             Site.call(site.servers().getLast().port(), "CONFIG", "SET", "cluster-replica-no-failover", "yes");
             Pause.ms(2L * NODE_TIMEOUT_MS);
@@ -85,8 +85,8 @@ class PlannedToleranceTest extends WithOperator {
 
     @Simulated
     void aSecondReplicaOnTheMachineOfAnotherCopyCostsNoTolerance() throws IOException {
-        try (Site site = site(Setting.PROMISE_ON_DISK, 3, "abcabcaaa")) {
-            Run created = run(0, site, "create", "--replicas 1 --promise");
+        try (Site site = site(Setting.DEFAULT, 3, "abcabcaaa")) {
+            Run created = run(0, site, "create", "--replicas 1");
             assertThat(created.out()).contains(ANY_MACHINE).doesNotContain("voters");
             assertThat(created.err()).isEmpty();
             for (int i = 0; i < 3; i++) {

@@ -144,7 +144,7 @@ class ReshapeTest extends WithOperator {
     @Simulated
     @Tag("soak")
     void aClusterGrowsAndThenLosesAWholeShardAndTwoPrimaries() throws IOException {
-        try (Site site = site(Setting.PROMISE_ON_DISK, 3, 1, "abbccaab")) {
+        try (Site site = site(Setting.DEFAULT, 3, 1, "abbccaab")) {
             Clients clients = new Clients(site);
             reshapeStepByStep(site, clients, "01234567", 4);
             reshapeStepByStep(site, clients, "1345", 2);
@@ -154,7 +154,7 @@ class ReshapeTest extends WithOperator {
 
     @Simulated
     void aShardSplitsAndMergesWithoutItsFirstVoter() throws IOException {
-        try (Site site = site(Setting.ZONES_ON_DISK, 1, 3, "abca")) {
+        try (Site site = site(Setting.ZONES, 1, 3, "abca")) {
             Clients clients = new Clients(site);
             call(site, 0, "FUNCTION", "LOAD", "#!lua name=shop\nredis.register_function('one', function() return 1 end)");
             // a shard of two nodes has no second zone after a loss
@@ -169,7 +169,7 @@ class ReshapeTest extends WithOperator {
     @Tag("soak")
     void aRunResumesAfterAPowerFailureOfAnyNode() throws IOException {
         SplittableRandom random = new SplittableRandom(Simulation.seed());
-        try (Site site = site(Setting.PROMISE_ON_DISK, 3, 1, "abbccad")) {
+        try (Site site = site(Setting.DEFAULT, 3, 1, "abbccad")) {
             Clients clients = new Clients(site);
             Run.expecting(0, command(site, "012345", 3, ""));
             underLoad(clients, () -> {
@@ -190,7 +190,7 @@ class ReshapeTest extends WithOperator {
     @Simulated
     @Tag("soak")
     void aHalfRemovedReplicaIsResetAndCanReturn() throws IOException {
-        try (Site site = site(Setting.PROMISE, 1, 3, "abcd")) {
+        try (Site site = site(Setting.DEFAULT, 1, 3, "abcd")) {
             Clients clients = new Clients(site);
             reshapeStepByStep(site, clients, "0123", 1);
             call(site, 0, "CLUSTER", "FORGET", call(site, 3, "CLUSTER", "MYID").text());
@@ -202,7 +202,7 @@ class ReshapeTest extends WithOperator {
 
     @Simulated
     void refusalsAndDryRunsChangeNothing() throws IOException {
-        try (Site site = site(Setting.PROMISE, 3, 1, "abbccaab")) {
+        try (Site site = site(Setting.DEFAULT, 3, 1, "abbccaab")) {
             Run.expecting(0, command(site, "012345", 3, ""));
             call(site, 4, "SET", "foo", "x".repeat(2 << 20));
             List<String> before = roles(site);

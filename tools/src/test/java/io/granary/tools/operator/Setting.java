@@ -5,18 +5,13 @@ import java.util.List;
 /** The settings of {@code consistency.md}. */
 enum Setting {
     DEFAULT(""),
-    APPEND_ONLY("--appendonly yes"),
-    SYNCED("--appendonly yes --appendfsync always"),
-    MAJORITY("--cluster-write-quorum majority"),
-    MAJORITY_ON_DISK("--cluster-write-quorum majority --appendonly yes --appendfsync always"),
-    /** Unlike the switch, these directives exclude no replica. */
-    LINEARIZABLE("--cluster-write-quorum majority --cluster-linearizable-reads yes"),
-    LINEARIZABLE_ON_DISK("--cluster-write-quorum majority --cluster-linearizable-reads yes --appendonly yes --appendfsync always"),
-    PROMISE("--cluster-promise on"),
-    PROMISE_ON_DISK("--cluster-promise on --appendonly yes --appendfsync always"),
-    NEVER_ALONE("--cluster-promise on --appendonly yes --appendfsync always --min-replicas-to-write 1"),
+    IN_MEMORY("--appendonly no"),
+    NEVER_ALONE("--min-replicas-to-write 1"),
     ZONES("--cluster-promise zones"),
-    ZONES_ON_DISK("--cluster-promise zones --appendonly yes --appendfsync always");
+    ZONES_IN_MEMORY("--cluster-promise zones --appendonly no"),
+    ASYNCHRONOUS("--cluster-promise off"),
+    ASYNCHRONOUS_EVERY_SECOND("--cluster-promise off --appendfsync everysec"),
+    ASYNCHRONOUS_IN_MEMORY("--cluster-promise off --appendonly no");
 
     private final String directives;
 
@@ -30,16 +25,15 @@ enum Setting {
 
     /** Whether a write survives the faults that follow it. */
     boolean keepsAllWrites() {
-        return (directives.contains("quorum") || hasSwitch()) && directives.contains("always");
+        return hasPromise() && hasAppendOnlyFile();
     }
 
     boolean hasAppendOnlyFile() {
-        return directives.contains("appendonly");
+        return !directives.contains("appendonly no");
     }
 
-    /** The switch needs a replica in each shard. */
-    boolean hasSwitch() {
-        return directives.contains("promise");
+    boolean hasPromise() {
+        return !directives.contains("promise off");
     }
 
     boolean hasZones() {

@@ -79,12 +79,12 @@ final class Site implements AutoCloseable {
     static Site random(Path folders, Setting setting, RandomGenerator random) throws IOException {
         int nodeTimeoutMs = random.nextInt(1, 3) * 1000;
         int count = Math.min(3, random.nextInt(1, 7));
-        int replicas = Math.max(setting.hasSwitch() ? 1 : 0, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
+        int least = setting.hasZones() || setting == Setting.NEVER_ALONE ? 1 : 0;
+        int replicas = Math.max(least, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
         List<String> more = new ArrayList<>(List.of("--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no",
                 "--cluster-allow-reads-when-down", random.nextInt(4) == 0 ? "yes" : "no"));
         if (random.nextBoolean()) {
-            // as granary up and the container image do
-            more.addAll(List.of("--cluster-shared", "users functions settings"));
+            more.addAll(List.of("--cluster-shared", ""));
         }
         return new Site(folders, setting, nodeTimeoutMs, count, replicas, more);
     }

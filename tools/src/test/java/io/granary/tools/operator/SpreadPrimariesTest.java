@@ -32,7 +32,7 @@ class SpreadPrimariesTest extends WithOperator {
 
     @BeforeEach
     void form() throws IOException {
-        site = new Site(folders, Setting.PROMISE_ON_DISK, NODE_TIMEOUT_MS, 3, 1, List.of());
+        site = new Site(folders, Setting.DEFAULT, NODE_TIMEOUT_MS, 3, 1, List.of());
         site.servers().forEach(SimulatedServer::kill);
         site.servers().forEach(this::start);
         site.form();

@@ -72,7 +72,7 @@ class SurvivalAdviceTest extends WithOperator {
 
     @Simulated
     void aShardOnOneMachineExchangesItsReplica() throws IOException {
-        try (Site site = site(Setting.PROMISE, "aa bc cb")) {
+        try (Site site = site(Setting.DEFAULT, "aa bc cb")) {
             assertThat(follow(site)).singleElement().asString().contains("no replica elsewhere", "--zones");
         }
     }
@@ -104,36 +104,29 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
-    void aQuorumNeedsTheExclusion() throws IOException {
-        try (Site site = site(Setting.MAJORITY, "ab bc ca")) {
-            assertThat(follow(site)).singleElement().asString().contains("waits for a silent replica");
-        }
-    }
-
-    @Simulated
     void aReplicaOnThePrimarysMachineCostsNoTolerance() throws IOException {
-        try (Site site = site(Setting.PROMISE, "aab bcd cde")) {
+        try (Site site = site(Setting.DEFAULT, "aab bcd cde")) {
             assertThat(follow(site)).isEmpty();
         }
     }
 
     @Simulated
     void aPrimaryContinuesWithoutBothOfItsReplicas() throws IOException {
-        try (Site site = site(Setting.PROMISE, "baa cde dec")) {
+        try (Site site = site(Setting.DEFAULT, "baa cde dec")) {
             assertThat(follow(site)).isEmpty();
         }
     }
 
     @Simulated
     void twoCopiesNeedOneOfTwoReplicas() throws IOException {
-        try (Site site = site(Setting.PROMISE, "baa cde dec", TWO_COPIES)) {
+        try (Site site = site(Setting.DEFAULT, "baa cde dec", TWO_COPIES)) {
             assertThat(follow(site)).singleElement().asString().contains("machine a", "because of min-replicas-to-write");
         }
     }
 
     @Simulated
     void aShardOfThreeWithADeadNodeSurvivesNoFurtherLoss() throws IOException {
-        try (Site site = site(Setting.PROMISE, "abc bca cab", TWO_COPIES)) {
+        try (Site site = site(Setting.DEFAULT, "abc bca cab", TWO_COPIES)) {
             site.kill(site.servers().getFirst(), false);
             assertThat(line(operator(site))).contains("not the loss", "because of min-replicas-to-write");
         }
@@ -141,7 +134,7 @@ class SurvivalAdviceTest extends WithOperator {
 
     @Simulated
     void theAdviceOnPowerCutsLetsTwoMachinesResume() throws IOException {
-        try (Site site = site(Setting.PROMISE_ON_DISK, "abc bca cab")) {
+        try (Site site = site(Setting.DEFAULT, "abc bca cab")) {
             assertThat(statusWithFsync(site, "everysec")).containsPattern("Power cut: can lose writes.* an operator.*appendfsync always");
             assertThat(statusWithFsync(site, "always")).contains("service resumes even if one machine stays down");
             site.servers().forEach(server -> site.kill(server, true));

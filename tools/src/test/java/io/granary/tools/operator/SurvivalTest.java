@@ -90,7 +90,7 @@ class SurvivalTest extends WithOperator {
         int shards = layout.split(" ", -1).length;
         int replicas = (layout.replace(" ", "").length() / shards) - 1;
         Setting setting = any(List.of(
-                Setting.PROMISE, Setting.PROMISE_ON_DISK, replicas > 1 ? Setting.ZONES_ON_DISK : Setting.PROMISE_ON_DISK));
+                Setting.IN_MEMORY, Setting.DEFAULT, replicas > 1 ? Setting.ZONES : Setting.DEFAULT));
         List<String> more = random.nextInt(3) > 0 ? List.of("--appendonly", "yes") : List.of();
         site = new Site(folders, setting, any(List.of(1000, 2000, 2000, 5000)), shards, replicas, more, layout.replace(" ", ""));
         site.form();

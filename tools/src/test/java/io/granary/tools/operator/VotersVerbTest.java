@@ -22,12 +22,12 @@ class VotersVerbTest extends WithOperator {
     private static final Experience SERVED = new Experience(0, 0, true);
 
     private Site unformed(int shards, int replicas, String machines) throws IOException {
-        return new Site(folders, Setting.PROMISE_ON_DISK, NODE_TIMEOUT_MS, shards, replicas, List.of(), machines);
+        return new Site(folders, Setting.DEFAULT, NODE_TIMEOUT_MS, shards, replicas, List.of(), machines);
     }
 
     private Site threeNodes() throws IOException {
         Site site = unformed(1, 2, "abc");
-        assertThat(type(site, 0, "create @0 @1 @2 --replicas 2 --voters --promise --yes")).contains("3 nodes, 1 primary");
+        assertThat(type(site, 0, "create @0 @1 @2 --replicas 2 --voters --yes")).contains("3 nodes, 1 primary");
         return site;
     }
 
@@ -60,7 +60,7 @@ class VotersVerbTest extends WithOperator {
     void twoShardsChangeTheirVotersWithoutARefusedWrite() throws IOException {
         try (Site site = unformed(2, 1, "aabc")) {
             assertThat(type(site, 2, "create @0 @1 @2 @3 --replicas 1 --yes")).contains("With --voters");
-            assertThat(voters(type(site, 0, "create @0 @1 @2 @3 --replicas 1 --voters --promise --yes"))).hasSize(3).contains("@2", "@3");
+            assertThat(voters(type(site, 0, "create @0 @1 @2 @3 --replicas 1 --voters --yes"))).hasSize(3).contains("@2", "@3");
             Clients clients = new Clients(site);
             CompletableFuture<Void> changes = CompletableFuture.runAsync(() -> {
                 assertThat(type(site, 0, "voters @0 --set @0,@1,@2,@3")).contains("the number of voters is even");
@@ -88,7 +88,7 @@ class VotersVerbTest extends WithOperator {
     void aWitnessVotesAndGetsNoSlots() throws IOException {
         try (Site site = unformed(1, 1, "abc")) {
             site.newServer("", Site.OLD_PASSWORD, "--cluster-witness", "yes");
-            assertThat(voters(type(site, 0, "create @2 @0 @1 --replicas 1 --voters --promise --yes")))
+            assertThat(voters(type(site, 0, "create @2 @0 @1 --replicas 1 --voters --yes")))
                     .containsExactly("@0", "@1", "@2 (witness)");
             Clients clients = new Clients(site);
             clients.fill();

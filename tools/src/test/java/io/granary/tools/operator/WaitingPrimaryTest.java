@@ -35,7 +35,7 @@ class WaitingPrimaryTest extends WithOperator {
 
     @Simulated
     void theReplicaReturnsWithAllWrites() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             letPrimaryWait(site, clients);
             repair(site, clients, operator(site));
@@ -46,7 +46,7 @@ class WaitingPrimaryTest extends WithOperator {
     /** Another shard has lost its primary, and needs a new replica. No node can join until the wait has ended. */
     @Simulated
     void theAdviceEndsTheWaitBeforeItAddsAReplica() throws IOException {
-        try (Site site = formed(Setting.ZONES_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.ZONES, 3, 1)) {
             Clients clients = new Clients(site);
             clients.fill();
             clients.work(true);
@@ -59,7 +59,7 @@ class WaitingPrimaryTest extends WithOperator {
 
     @Simulated
     void theCommandThatGivesUpTheReplicaStatesTheLossAndAsks() throws IOException {
-        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
             Clients clients = new Clients(site);
             site.lose(letPrimaryWait(site, clients), false);
             Operator operator = operator(site);

@@ -35,7 +35,7 @@ class WayOutTest extends WithOperator {
     private final Map<SimulatedServer, String> ids = new HashMap<>();
 
     private Site cluster(int shards, int replicas, String... directives) throws IOException {
-        Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, shards, replicas, List.of(directives));
+        Site site = new Site(folders, Setting.IN_MEMORY, NODE_TIMEOUT_MS, shards, replicas, List.of(directives));
         site.form();
         for (List<SimulatedServer> shard : site.shards()) {
             await().until(() -> Site.call(shard.getFirst().port(), "INFO").text().contains("write_quorum_replicas:" + replicas));
@@ -127,18 +127,6 @@ class WayOutTest extends WithOperator {
         try (Site site = cluster(3, 1, "--min-replicas-to-write", "1")) {
             List<SimulatedServer> shard = site.shards().getLast();
             site.kill(shard.getLast(), false);
-            requireWayOut(site, shard.getFirst(), List.of(shard.getLast()), FEWER_COPIES);
-        }
-    }
-
-    @Simulated
-    void aPrimaryThatExcludesNoReplicaAwaitsItsQuorum() throws IOException {
-        try (Site site = formed(Setting.LINEARIZABLE, 3, 1)) {
-            List<SimulatedServer> shard = site.shards().getLast();
-            await().until(() -> Site.call(shard.getFirst().port(), "INFO").text().contains("write_quorum_replicas:1"));
-            new Clients(site).fill();
-            ids.put(shard.getLast(), shard.getLast().view().myself().id().hex());
-            site.kill(shard.getLast(), true);
             requireWayOut(site, shard.getFirst(), List.of(shard.getLast()), FEWER_COPIES);
         }
     }

@@ -58,7 +58,7 @@ class ClientsOfOldSiteTest extends TwoSites {
 
     @Simulated
     void aWriteThatHasRunIsAnsweredBeforeItsConnectionEnds() {
-        pair(new Shape(1, 1), "--cluster-write-quorum", "majority", "--cluster-node-timeout", "15000");
+        pair(new Shape(1, 1), "--cluster-node-timeout", "15000");
         SimulatedServer owner = eu.runner();
         SimulatedServer replica = eu.replicasOf(owner).getFirst();
         try (Connection writer = eu.connect(eu.standalonePort(owner))) {

@@ -117,7 +117,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aQuorumExcusesNoLossOfConfirmedWrites() {
-        start(new Shape(1, 0), new Shape(1, 0), "--cluster-write-quorum", "majority");
+        start(new Shape(1, 0), new Shape(1, 0), "--cluster-promise", "on");
         requireHeld(returnFromOlderSnapshot());
 
         granary("following", us.address(), "--copy-again", "--yes");
@@ -210,7 +210,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aWriteThatTheQuorumHasNotConfirmedNeedsNoOperator() {
-        start(new Shape(1, 1), new Shape(1, 0), "--cluster-write-quorum", "majority");
+        start(new Shape(1, 1), new Shape(1, 0), "--cluster-promise", "on");
         pair();
         SimulatedServer primary = eu.runner();
         SimulatedServer replica = eu.replicasOf(primary).getFirst();

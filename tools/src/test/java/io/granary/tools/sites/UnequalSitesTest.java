@@ -21,7 +21,7 @@ class UnequalSitesTest extends TwoSites {
     @Simulated
     void bothSitesNameALackingPromiseUntilTheStandbyHasIt() {
         start(new Shape(1, 1), new Shape(1, 1));
-        granary("promise", eu.address(), "on", "--yes");
+        granary("promise", us.address(), "off", "--yes");
         assertThat(granary("follow", eu.address(), us.address(), "--standby").err()).contains("lacks cluster-promise on");
         for (Site site : List.of(eu, us)) {
             soon(() -> assertThat(granary("check", site.address()).out())

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A job queue at the standalone server of a cluster with {@code cluster-write-quorum majority}, while the owner of this server fails.
+ * A job queue at the standalone server of a cluster with strong consistency, while the owner of this server fails.
  * The clients come to all nodes, so most of them are passed on to the owner.
  */
 final class JobQueueTrial {

@@ -1,7 +1,6 @@
 package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
@@ -15,7 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 
-/** The switch for the promise, in a cluster that shares nothing else and whose nodes have no configuration files. */
+/** The switch for the promise, in a cluster whose nodes have no configuration files. */
 class PromiseVerbTest extends ClusterStories {
 
     private static final int NODES = 6;
@@ -24,8 +23,8 @@ class PromiseVerbTest extends ClusterStories {
     private static final long PACE_NS = 10_000_000;
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String KEPT = "Promise: linearizable; each write is on two nodes";
-    private static final String ON = "on majority 1 1";
-    private static final String OFF = "off no 0 0";
+    private static final String ON = "on majority";
+    private static final String OFF = "off no";
 
     private final List<TrialNode> newcomers = new ArrayList<>();
     private Program program;
@@ -58,8 +57,7 @@ class PromiseVerbTest extends ClusterStories {
     }
 
     private static String promise(TrialNode node) throws IOException {
-        return String.join(" ", List.of("promise", "write_quorum", "linearizable_reads", "replica_exclusion").stream()
-                .map(node.info("promise")::text).toList());
+        return String.join(" ", List.of("promise", "write_quorum").stream().map(node.info("promise")::text).toList());
     }
 
     private static void assertPromise(List<TrialNode> nodes, String expected) throws IOException {
@@ -88,16 +86,14 @@ class PromiseVerbTest extends ClusterStories {
 
     @Simulated
     void bothPositionsAreOnEachDiskWhenTheCommandReturns() throws IOException {
-        assertThat(Run.expecting(0, "promise", any).out()).contains("Promise: none");
-
-        assertThat(Run.expecting(0, "promise", any, "on").out()).contains(KEPT);
-        assertPromise(cluster.nodes(), ON);
-        assertThatThrownBy(() -> cluster.nodes().getLast().ask("CONFIG", "SET", "cluster-linearizable-reads", "no"))
-                .hasMessageContaining("granary promise off");
-        assertAfterRestart(ON);
+        await().atMost(LONG).untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT));
 
         assertThat(Run.expecting(0, "promise", any, "off").out()).contains("Promise: none");
         assertAfterRestart(OFF);
+
+        assertThat(Run.expecting(0, "promise", any, "on").out()).contains(KEPT);
+        assertPromise(cluster.nodes(), ON);
+        assertAfterRestart(ON);
     }
 
     /** A replica with the quorum would not be elected, because its primary has never counted it. */
@@ -105,10 +101,11 @@ class PromiseVerbTest extends ClusterStories {
     void aPrimaryThatFailsDuringTheFirstStepIsReplaced() throws IOException {
         TrialNode primary = cluster.primaries().getLast();
         TrialNode replica = cluster.replicaOf(primary);
+        Run.expecting(0, "promise", any, "off");
         primary.pause();
         cluster.nodes().getFirst().ask("CLUSTER", "PROMISE", "PREPARING");
 
-        await().atMost(LONG).until(() -> promise(replica).equals("preparing majority 0 0"));
+        await().atMost(LONG).until(() -> promise(replica).equals("preparing majority"));
         assertThat(replica.info("replication").text("role")).isEqualTo("master");
         await().atMost(LONG).untilAsserted(() -> assertThat(problems(replica)).contains("promise-short"));
         primary.resume();
@@ -134,9 +131,9 @@ class PromiseVerbTest extends ClusterStories {
     @Simulated
     void aNodeThatJoinsTakesThePromiseOver() throws IOException {
         Run.expecting(0, "promise", any, "on");
-        TrialNode added = newcomer();
-        TrialNode met = newcomer();
-        TrialNode seeded = newcomer("--cluster-seed-nodes", any);
+        TrialNode added = newcomer("--cluster-promise", "off");
+        TrialNode met = newcomer("--cluster-promise", "off");
+        TrialNode seeded = newcomer("--cluster-promise", "off", "--cluster-seed-nodes", any);
 
         met.ask("CLUSTER", "MEET", "127.0.0.1", cluster.nodes().getFirst().address().port());
         await().atMost(LONG).untilAsserted(() -> assertPromise(List.of(met, seeded), ON));
@@ -146,10 +143,9 @@ class PromiseVerbTest extends ClusterStories {
     }
 
     @Simulated
-    void theDirectiveOfOneNodeTurnsThePromiseOnButNeverBackOn() throws IOException {
+    void theDirectiveOfANodeNeverTurnsThePromiseBackOn() throws IOException {
         TrialNode configured = newcomer("--cluster-promise", "on");
         Run.expecting(0, "add-node", configured.address().toString(), any, "--replica");
-        await().atMost(LONG).untilAsserted(() -> assertPromise(cluster.nodes(), ON));
 
         Run.expecting(0, "promise", any, "off");
         configured.kill();
@@ -194,6 +190,7 @@ class PromiseVerbTest extends ClusterStories {
         assertThat(Run.expecting(0, "reshard", any, "--to", added, "--ranges", "0-9", "--yes").err()).contains(added + " has no replica");
         assertThat(Run.expecting(0, "del-node", any, cluster.replicaOf(primary).address().toString()).err())
                 .contains(primary.address() + " has no replica");
+        await().atMost(LONG).untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains("each write is on one node"));
     }
 
     @Simulated
@@ -220,29 +217,5 @@ class PromiseVerbTest extends ClusterStories {
             load.stop();
             assertThat(load.faults()).isEmpty();
         }
-    }
-
-    @Simulated
-    void directivesOfSingleNodesAreCompared() throws IOException {
-        for (TrialNode node : cluster.nodes()) {
-            node.ask("CONFIG", "SET", "cluster-write-quorum", "majority", "cluster-linearizable-reads", "yes");
-        }
-        TrialNode weak = cluster.nodes().getLast();
-        String plain = newcomer().address().toString();
-        // unlike the CLI, CONFIG SET does not wait until the voters have stored the in-sync sets
-        await().atMost(LONG).untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT));
-
-        weak.ask("CONFIG", "SET", "cluster-linearizable-reads", "no");
-        assertThat(weak.log()).content().contains("changed cluster-linearizable-reads from yes to no");
-        assertThat(Run.expecting(3, "promise", any).out())
-                .contains("falls short: " + weak.address() + " lacks cluster-linearizable-reads yes");
-        assertThat(Run.expecting(0, "status", any).out()).contains("Promise: falls short: " + weak.address());
-        assertThat(Run.expecting(0, "check", any).out())
-                .contains("lacks cluster-linearizable-reads yes. Run granary promise " + any + " on");
-        Run refused = Run.expecting(1, "add-node", plain, any, "--replica");
-        assertThat(refused.err()).contains("lacks cluster-write-quorum or cluster-linearizable-reads", "granary promise " + any + " on");
-
-        Run.expecting(0, "promise", any, "on");
-        Run.expecting(0, "add-node", plain, any, "--replica");
     }
 }

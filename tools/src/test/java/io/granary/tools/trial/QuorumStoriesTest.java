@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Three shards with {@code cluster-write-quorum majority}: every acknowledged write outlives its primary. */
+/** Three shards with strong consistency: every acknowledged write outlives its primary. */
 class QuorumStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
@@ -28,8 +28,7 @@ class QuorumStoriesTest extends ClusterStories {
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
-        return TrialCluster.start(Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS,
-                "--cluster-write-quorum", "majority");
+        return TrialCluster.start(Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS);
     }
 
     @BeforeEach

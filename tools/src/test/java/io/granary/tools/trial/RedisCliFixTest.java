@@ -8,6 +8,7 @@ import io.granary.node.kit.Writer;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -38,14 +39,12 @@ class RedisCliFixTest extends ClusterStories {
     /** The tool gives the slot to the node with the most keys. If the target has none, it completes the migration. */
     @ParameterizedTest
     @CsvSource({
-        "redis-server/bin/redis-cli, 0, no", "redis-server/bin/redis-cli, 60, no", "redis-server/bin/redis-cli, 140, no",
-        "valkey-server/bin/valkey-cli, 60, no", "valkey-server/bin/valkey-cli, 140, no", "valkey-server/bin/valkey-cli, 200, no",
-        "redis-server/bin/redis-cli, 60, majority", "redis-server/bin/redis-cli, 140, majority"})
-    void eachIncrementCounts(String tool, int moved, String quorum) throws IOException {
+        "redis-server/bin/redis-cli, 0, off", "redis-server/bin/redis-cli, 60, off", "redis-server/bin/redis-cli, 140, off",
+        "valkey-server/bin/valkey-cli, 60, off", "valkey-server/bin/valkey-cli, 140, off", "valkey-server/bin/valkey-cli, 200, off",
+        "redis-server/bin/redis-cli, 60, on", "redis-server/bin/redis-cli, 140, on"})
+    void eachIncrementCounts(String tool, int moved, String promise) throws IOException {
         cluster.awaitSettled();
-        for (TrialNode node : cluster.nodes()) {
-            node.ask("CONFIG", "SET", "cluster-write-quorum", quorum);
-        }
+        Run.expecting(0, "promise", cluster.nodes().getFirst().address().toString(), promise);
         slot++;
         SlotOwners owners = new SlotOwners(cluster);
         List<String> keys = IntStream.range(0, COUNTERS).mapToObj(i -> TrialCluster.tagOf(slot) + i).toList();
@@ -64,7 +63,7 @@ class RedisCliFixTest extends ClusterStories {
         } finally {
             load.stop();
         }
-        System.out.println(tool + ", " + moved + " keys moved, quorum " + quorum + ": " + load.count() + " increments, errors "
+        System.out.println(tool + ", " + moved + " keys moved, promise " + promise + ": " + load.count() + " increments, errors "
                 + load.errors().collect(Collectors.groupingBy(error -> error.split(" ", 2)[0], Collectors.counting())));
         for (String key : keys) {
             List<Long> replies = load.history().acks().stream().filter(ack -> load.key(ack.write()).equals(key)).map(Ack::reply)

@@ -58,6 +58,14 @@ public final class TrialCluster extends Testbed<TrialNode> {
         return new TrialCluster(null).start(programs, firstPort, folder, directives(nodeTimeoutMs, directives), false);
     }
 
+    /** As {@link #startUnformed}, but the nodes keep the default persistence of their program. */
+    static TrialCluster startUnformedWithDefaults(List<Program> programs, int firstPort, Path folder, String... directives)
+            throws IOException {
+        List<String> all = new ArrayList<>(List.of("--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"));
+        all.addAll(List.of(directives));
+        return new TrialCluster(null).start(programs, firstPort, folder, all, false);
+    }
+
     /** As {@link #startUnformed}, with a {@link #network} between the nodes that can be cut. */
     static TrialCluster startUnformedApart(List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
             throws IOException {

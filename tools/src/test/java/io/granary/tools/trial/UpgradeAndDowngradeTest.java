@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster with strong consistency is upgraded from the last release and downgraded again, while clients write and primaries crash. */
+/** A cluster is upgraded from the last release and downgraded again, while clients write and primaries crash. */
 @Tag("soak")
 class UpgradeAndDowngradeTest {
 
@@ -40,13 +40,59 @@ class UpgradeAndDowngradeTest {
         upgradeAndDowngrade(6, "--replicas 1");
     }
 
+    @Test
+    void theDefaultsOfTheLastReleaseBecomeStrongConsistencyOnDisk() throws IOException {
+        Program released = released();
+        try (TrialCluster cluster = TrialCluster.startUnformedWithDefaults(Collections.nCopies(6, released), NodePorts.next(6), folder)) {
+            create(cluster, "--replicas 1");
+            try (CheckedLoad load =
+                    CheckedLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), _ -> true, CLIENTS, KEYS, PACE_NS)) {
+                assertThat(upgrade(0, Program.granary(TestLauncher.writeTo(folder)), cluster).out())
+                        .contains("Promise: linearizable; each write is on two nodes, on disk");
+                crashAPrimary(cluster);
+                assertThat(upgrade(0, released, cluster).out())
+                        .contains("Promise: linearizable; each write is on two nodes, in memory only");
+                load.stop();
+                assertThat(load.count()).isGreaterThan(CLIENTS * KEYS);
+                assertThat(load.faults()).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void aDowngradeStopsBeforeItLosesSharedUsersAndSettings() throws IOException {
+        Program present = Program.granary(TestLauncher.writeTo(folder));
+        try (TrialCluster cluster = TrialCluster.startUnformedWithDefaults(Collections.nCopies(3, present), NodePorts.next(3), folder)) {
+            create(cluster, "--replicas 2 --voters");
+            cluster.nodes().getFirst().ask("ACL", "SETUSER", "shop");
+            cluster.nodes().getFirst().ask("CONFIG", "SET", "timeout", 600);
+
+            assertThat(upgrade(3, released(), cluster).err()).contains("in setting timeout, user shop. Add 'cluster-shared");
+            assertThat(cluster.primaries()).extracting(TrialNode::program).containsOnly(present);
+        }
+    }
+
+    private Program released() throws IOException {
+        return new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
+    }
+
+    private static void create(TrialCluster cluster, String shape) {
+        Run.expecting(0, Stream.of(new String[] {"create", "--yes"}, Operator.addresses(cluster), shape.split(" "))
+                .flatMap(Stream::of).toArray(String[]::new));
+        awaitHealth(cluster);
+    }
+
+    private Run upgrade(int exitCode, Program next, TrialCluster cluster) throws IOException {
+        try (Operator operator = new Operator(cluster, next, folder.resolve("operator"))) {
+            return Run.expecting(exitCode, "upgrade", Operator.addresses(cluster)[0], "--run", operator.script() + " {node}");
+        }
+    }
+
     private void upgradeAndDowngrade(int nodes, String shape) throws IOException {
-        Program released = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
+        Program released = released();
         try (TrialCluster cluster = TrialCluster.startUnformed(Collections.nCopies(nodes, released), NodePorts.next(nodes), folder,
                 NODE_TIMEOUT_MS, "--cluster-promise", "on", "--appendonly", "yes", "--appendfsync", "always")) {
-            Run.expecting(0, Stream.of(new String[] {"create", "--yes"}, Operator.addresses(cluster), shape.split(" "))
-                    .flatMap(Stream::of).toArray(String[]::new));
-            awaitHealth(cluster);
+            create(cluster, shape);
             try (CheckedLoad load =
                     CheckedLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), _ -> true, CLIENTS, KEYS, PACE_NS)) {
                 restartAs(Program.granary(TestLauncher.writeTo(folder)), cluster);

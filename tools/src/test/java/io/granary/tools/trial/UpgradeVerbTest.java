@@ -13,7 +13,6 @@ import io.granary.slots.tier.Tier;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
-import io.granary.tools.granary.StoryPromise;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** {@code granary upgrade} takes a cluster from the last release to this one, while clients write. */
-@Tag(StoryPromise.TAG)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class UpgradeVerbTest extends ClusterStories {
 
@@ -47,8 +45,7 @@ class UpgradeVerbTest extends ClusterStories {
     protected TrialCluster start(Program granary) throws IOException {
         present = granary;
         former = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
-        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS,
-                StoryPromise.directives());
+        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS);
     }
 
     @Override
@@ -135,33 +132,27 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(done.get("restarts")).hasSize(3);
             cluster.awaitSettled();
             assertThat(Run.expecting(0, "check", any).out()).contains("The cluster is ok").doesNotContain("different builds");
-            assertThat(Run.expecting(0, "status", any).out()).contains("Version: " + PRESENT_BUILD);
+            assertThat(Run.expecting(0, "status", any).out()).contains("Version: " + PRESENT_BUILD, "Promise: linearizable");
         }
     }
 
     @Test
     @Order(5)
-    void thePromiseKeepsRedisOut() throws IOException {
-        assertThat(Run.expecting(0, "promise", any, "on").out()).contains("Promise: linearizable");
+    void redisJoinsAndThePromiseFallsShortUntilItLeaves() throws IOException {
         int port = NodePorts.next();
         Program redis = new Program("Redis", List.of(Programs.find("redis-server").toString()));
         TrialNode old = new TrialNode(redis, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
         old.start();
         try {
             await().until(old::answers);
-            assertThat(Run.expecting(1, "add-node", old.address().toString(), any, "--replica").err())
-                    .contains(old.address() + " runs ", "which cannot keep the promise");
+            String shortfall = old.address() + " runs redis";
+            assertThat(Run.expecting(0, "add-node", old.address().toString(), any, "--replica").err()).contains(shortfall);
+            assertThat(Run.expecting(0, "status", any).out()).contains("Promise: falls short: " + shortfall).doesNotContain("differs");
+            assertThat(Run.expecting(0, "check", any).out()).contains(shortfall);
+            assertThat(Run.expecting(0, "promise", any, "on").out()).contains(shortfall);
 
-            TrialNode met = cluster.nodes().getFirst();
-            TrialNode meeting = cluster.nodes().getLast();
-            old.ask("CLUSTER", "MEET", met.address().host(), met.address().port());
-            meeting.ask("CLUSTER", "MEET", old.address().host(), old.address().port());
-            for (TrialNode member : List.of(met, meeting)) {
-                await().untilAsserted(() -> assertThat(member.log()).content()
-                        .contains(old.address() + " cannot join, because it cannot keep the promise"));
-                assertThat(member.ask("CLUSTER", "NODES")).doesNotContain(old.ask("CLUSTER", "MYID"));
-                assertThat(old.ask("CLUSTER", "NODES")).doesNotContain(member.ask("CLUSTER", "MYID"));
-            }
+            Run.expecting(0, "del-node", any, old.address().toString());
+            await().untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains("Promise: linearizable"));
         } finally {
             old.kill();
         }
@@ -198,9 +189,10 @@ class UpgradeVerbTest extends ClusterStories {
     void itNamesWhatARestartWouldLose() throws IOException {
         TrialNode node = cluster.nodes().getLast();
         node.ask("CONFIG", "SET", "maxmemory", "100mb");
+        node.ask("CONFIG", "SET", "cluster-shared", "");
         node.ask("ACL", "SETUSER", "shop");
 
         assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--same-version").err())
-                .contains(node.address() + " would lose", "the value of maxmemory and 1 changed user", "No node was restarted");
+                .contains(node.address() + " would lose", "maxmemory", "1 changed user", "No node was restarted");
     }
 }

@@ -26,11 +26,11 @@ abstract class PairPlay extends TwoSites {
     /** What a site promises. */
     enum Durability {
         /** It keeps each acknowledged write. */
-        QUORUM("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority"),
-        FILES("--appendonly", "yes"),
+        QUORUM("--appendonly", "yes"),
+        FILES("--cluster-promise", "off", "--appendonly", "yes", "--appendfsync", "everysec"),
         /** It saves once at the beginning, and then only as a {@link Fault}. */
-        SNAPSHOT("--save", ""),
-        MEMORY("--save", "");
+        SNAPSHOT("--cluster-promise", "off", "--save", ""),
+        MEMORY("--cluster-promise", "off", "--save", "");
 
         private final List<String> directives;
 
