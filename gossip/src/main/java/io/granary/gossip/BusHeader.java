@@ -53,7 +53,10 @@ public record BusHeader(
      * zero in messages of other nodes.
      */
     public static final int READS_PIECES = 1 << 16;
-    /** Before a vote, the sender sends the candidate the epochs and slots of all primaries. Redis and Valkey do not. */
+    /**
+     * Before a vote, the sender sends the candidate the epochs and slots of all primaries. Redis and Valkey do not. With
+     * {@code cluster-promise}, release 0.7 admits only nodes with this flag.
+     */
     public static final int SENDS_ALL_OWNERS = 1 << 17;
     /** The sender grants no votes and no pledges, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;

@@ -12,7 +12,7 @@ package io.granary.gossip;
  * @param hostname cluster-announce-hostname, {@code humanName} cluster-announce-human-nodename, {@code zone} availability-zone,
  *     {@code machine} machine-name; empty when none
  * @param replicas the settings about replicas
- * @param promised whether {@code cluster-promise} is on, which each new member must be able to take over
+ * @param promised whether {@code cluster-promise} is on, which tells a node with an older directory that the cluster has a write quorum
  * @param witness {@code cluster-witness}
  */
 public record GossipSettings(

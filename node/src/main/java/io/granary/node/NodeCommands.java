@@ -39,7 +39,6 @@ import io.granary.node.pubsub.PubSubReports;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.DuplicateReplicas;
 import io.granary.node.replication.replicas.ForgottenReplicas;
-import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.RoleCommands;
@@ -151,10 +150,9 @@ final class NodeCommands {
         Replicas replicas = copies.replicas();
         Replication replication = copies.replication();
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
-        OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
         ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), peers::view);
         DuplicateReplicas duplicates = new DuplicateReplicas(replicas, peers::view, () -> peers.cluster().diagnostics().duplicates());
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), peers.ports(), older, forgotten, duplicates,
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), peers.ports(), forgotten, duplicates,
                 clients.scripting().functions()::requireLoadable, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());

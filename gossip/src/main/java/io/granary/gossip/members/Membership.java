@@ -77,7 +77,7 @@ public final class Membership {
                 header.busPort(), false, null);
     }
 
-    /** Whether an unknown node may become a member. A node that knows no slot owner is new itself, and may join any cluster. */
+    /** Whether an unknown node may become a member. */
     public boolean admits(BusMessage.Heartbeat unknown) {
         return refusal(unknown) == null;
     }
@@ -86,12 +86,7 @@ public final class Membership {
         if (state.voters.list().isNamed() && !unknown.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
             return "it cannot count the named voters of this cluster. Start it with Granary, or run 'granary voters --owners'";
         }
-        if (hasOtherVoters(unknown.voters())) {
-            return "it has the voters of another cluster. Send it CLUSTER RESET first";
-        }
-        // the flag was introduced in the same release as cluster-promise
-        return !state.settings.promised() || state.ownerCount() == 0 || unknown.header().has(BusHeader.SENDS_ALL_OWNERS) ? null
-                : "it cannot keep the promise of this cluster (cluster-promise). Start it with Granary, or run 'granary promise off'";
+        return hasOtherVoters(unknown.voters()) ? "it has the voters of another cluster. Send it CLUSTER RESET first" : null;
     }
 
     /** Whether the voter list of an unknown node would replace this cluster's, although no member is known to have chosen it. */

@@ -81,8 +81,8 @@ final class PingExtensions {
     boolean comparesData(Link link) {
         Node receiver = link.node;
         Node primary = state.myself.primary;
-        // a cluster with cluster-promise has only Granary nodes, so even the first message may contain this
-        return receiver != null && (receiver.lastStamp != null || state.settings.promised())
+        // a node that has sent no message may run Redis 6, which drops a heartbeat with extensions
+        return receiver != null && receiver.lastStamp != null
                 && (receiver.behind || state.data.isBehind() || (primary != null && primary.behind));
     }
 

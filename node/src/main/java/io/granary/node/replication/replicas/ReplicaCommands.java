@@ -46,7 +46,6 @@ public final class ReplicaCommands {
     private final Replication replication;
     private final PeerProtection protection;
     private final PeerPorts ports;
-    private final OlderReplicas older;
     private final ForgottenReplicas forgotten;
     private final DuplicateReplicas duplicates;
     private final Consumer<FeatureLevel> librariesCheck;
@@ -60,13 +59,12 @@ public final class ReplicaCommands {
      * @param librariesCheck refuses a replica with this level if it cannot load the functions of this node
      */
     public ReplicaCommands(
-            Replicas replicas, Replication replication, PeerProtection protection, PeerPorts ports, OlderReplicas older,
-            ForgottenReplicas forgotten, DuplicateReplicas duplicates, Consumer<FeatureLevel> librariesCheck, NodeLog log) {
+            Replicas replicas, Replication replication, PeerProtection protection, PeerPorts ports, ForgottenReplicas forgotten,
+            DuplicateReplicas duplicates, Consumer<FeatureLevel> librariesCheck, NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
         this.ports = ports;
-        this.older = older;
         this.forgotten = forgotten;
         this.duplicates = duplicates;
         this.librariesCheck = librariesCheck;
@@ -128,9 +126,6 @@ public final class ReplicaCommands {
         if (!level.includes(FeatureLevel.V0_7_0) && usesStandaloneServers(call)) {
             throw new CommandException("NOMASTERLINK This master has keys or clients of the standalone server, which need feature"
                     + " level " + FeatureLevel.V0_7_0.number() + ". Upgrade the replica");
-        }
-        if (!backup) {
-            older.requireNoNewMember(session, terms, historyId);
         }
         long next = next(call);
         forgotten.requireNoLaterWrites(terms, historyId, next);
