@@ -91,7 +91,7 @@ public final class NodesFileRecovery {
     /** Called for each message of a member, before this node adopts any claim from it. */
     public void onMessage(Link link, Node sender, BusMessage message) {
         BusHeader header = message.header();
-        if (state.data.nodesFile() == NodesFileState.UNCHECKED) {
+        if (state.data.nodesFile() == NodesFileState.UNCHECKED && header.stamp() != null) {
             state.data.enter(header.has(BusHeader.HAS_PROMISE) ? NodesFileState.RECOVERING : NodesFileState.TRUSTED);
         }
         if (!(message instanceof BusMessage.Heartbeat heartbeat)) {
@@ -139,7 +139,8 @@ public final class NodesFileRecovery {
 
     /** Called after every input, once an election may have been won. The winner of an election knows what its voters know. */
     public void step() {
-        if (state.data.nodesFile() == NodesFileState.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
+        if (state.data.nodesFile() == NodesFileState.UNCHECKED
+                && (state.nodes().size() == 1 || state.failover.elected || hasOnlyForeignPeers())) {
             state.data.enter(NodesFileState.TRUSTED);
         } else if (state.data.isRecovering() && (state.failover.elected || (hasEnoughReplies() && forgotten.areStored()))) {
             state.data.enter(NodesFileState.TRUSTED);
@@ -149,6 +150,11 @@ public final class NodesFileRecovery {
             state.changed();
             messages.broadcastClaims();
         }
+    }
+
+    /** Whether no running node can report {@code cluster-promise}. */
+    private boolean hasOnlyForeignPeers() {
+        return state.hasForeignMember() && others().stream().allMatch(node -> node.isForeign() || node.isFailing());
     }
 
     /** Handles a new version of the voter list. */

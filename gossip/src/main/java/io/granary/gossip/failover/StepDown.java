@@ -11,6 +11,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.RecoveryState.NodesFileState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -172,7 +173,7 @@ public final class StepDown {
 
     /** Called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
     void step() {
-        if (state.data.isPresumed() && (!state.myself.ownsSlots() || hasMajorityReplied())) {
+        if (state.data.isPresumed() && (!state.myself.ownsSlots() || (hasMajorityReplied() && !awaitsGranaryNode()))) {
             state.data.accept(isAlone());
         } else if (state.data.isBehind() && state.myself.isReplica()) {
             state.data.steppedDown();
@@ -182,6 +183,11 @@ public final class StepDown {
         } else if (state.data.isBehind() && seenReplicas.stream().anyMatch(this::canReplace)) {
             messages.announceOwnFailure();
         }
+    }
+
+    /** Redis and Valkey do not report {@code cluster-promise}, so their replies do not suffice while a Granary node may still reply. */
+    private boolean awaitsGranaryNode() {
+        return state.data.nodesFile() == NodesFileState.UNCHECKED && state.hasForeignMember();
     }
 
     /** A primary without slots has acknowledged writes, too, if a slot migrates key by key. */

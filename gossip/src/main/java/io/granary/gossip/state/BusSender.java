@@ -41,12 +41,12 @@ final class BusSender {
     /**
      * Whether a message must be withheld while this node is behind, because a Redis or Valkey node could conclude from it that this node is
      * healthy. Messages on outbound links do not have that effect. They give this node's current address to peers that are not connected to
-     * it, and may still be trying an earlier address.
+     * it, and may still be trying an earlier address. A node that recovers its nodes file also needs the voters' replies to them.
      */
-    private static boolean isWithheld(Link link) {
+    private boolean isWithheld(Link link) {
         Node peer = link.node;
-        boolean introduces = !link.inbound && peer != null && peer.inbound == null;
-        return (peer == null || peer.lastStamp == null) && !introduces;
+        boolean needed = !link.inbound && peer != null && (peer.inbound == null || state.data.isRecovering());
+        return (peer == null || peer.lastStamp == null) && !needed;
     }
 
     /** Like {@link #send}, even while this node is behind. */

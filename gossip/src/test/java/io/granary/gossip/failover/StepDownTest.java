@@ -11,6 +11,7 @@ import io.granary.gossip.Fixtures;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
@@ -18,7 +19,9 @@ import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +61,28 @@ final class StepDownTest {
         primary.pass(100);
         assertFalse(primary.gossip.diagnostics().behind());
         assertEquals(MessageType.PONG, sentOver(redis.link).getFirst().message().type());
+    }
+
+    /** The directory may predate the promise of the cluster, and Redis does not report that promise. */
+    @Test
+    void aMessageOfRedisDoesNotProveThatTheClusterHasNoPromise() {
+        primary.ask(new OperatorRequest.AddSlots(new int[] {5}));
+        NodeId redisId = new Peer(primary, '1').id;
+        NodeId granaryId = new Peer(primary, '2').id;
+        primary.ask(new OperatorRequest.SaveConfig());
+        NodesFile.Load stored = NodesFile.load(primary.lastSave().text().getBytes(StandardCharsets.UTF_8), null);
+        Peer.Subject restarted = Peer.Subject.restored(((NodesFile.Loaded) stored).file(), null);
+        restarted.give(new Input.StartedWhole());
+
+        new Peer(restarted, redisId).ping();
+        restarted.pass(100);
+        Peer granary = new Peer(restarted, granaryId);
+        granary.stamp = Fixtures.stamp(7, 1);
+        granary.messageFlags = BusHeader.HAS_PROMISE;
+        granary.ping();
+
+        assertTrue(restarted.gossip.diagnostics().behind());
+        assertTrue(restarted.sent(BusMessage.Heartbeat.class).getLast().header().has(BusHeader.RECOVERING));
     }
 
     /** The replica last hears that its primary is back after a crash, with as much data as the replica has. */
