@@ -64,6 +64,12 @@ public final class Fixtures {
         return changed(old, old.nodeTimeoutMs(), old.zone(), old.replicas(), true);
     }
 
+    public static GossipSettings withPromise(GossipSettings old) {
+        return new GossipSettings(old.nodeTimeoutMs(), old.requireFullCoverage(), old.port(), old.tlsPort(), old.busPort(),
+                old.tlsCluster(), old.tlsReplication(), old.announceIp(), old.hostname(), old.humanName(), old.zone(), old.machine(),
+                old.replicas(), old.clientAddress(), true, old.witness());
+    }
+
     private static GossipSettings changed(GossipSettings old, long timeoutMs, String zone, ReplicaSettings replicas, boolean witness) {
         return new GossipSettings(timeoutMs, old.requireFullCoverage(), old.port(), old.tlsPort(), old.busPort(), old.tlsCluster(),
                 old.tlsReplication(), old.announceIp(), old.hostname(), old.humanName(), zone, old.machine(), replicas,

@@ -114,6 +114,10 @@ final class ElectionRank {
 
     boolean isAhead(Node node) {
         Node me = state.myself;
+        if (node.isForeign() && state.records.own() != null) {
+            // this replica wins only with all acknowledged writes, which Redis and Valkey cannot prove
+            return false;
+        }
         if (isCompetitor(node) && state.records.havePositions(node, me)) {
             return state.records.hasMore(node, me) || (!state.records.hasMore(me, node) && winsTie(node, me));
         }

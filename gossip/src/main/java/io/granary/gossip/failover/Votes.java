@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The voter's side of an election. This node grants at most one vote per epoch, even across a crash, because two nodes could otherwise win
  * the same election. A vote is therefore on disk before it is sent. If a pledge to the primary forbids a vote, the vote is deferred until
- * the pledge has expired ({@link Pledges}).
+ * the pledge has expired ({@link Pledges}). A vote for a Redis or Valkey replica may also wait ({@link ForeignCandidates}).
  *
  * <p>A node that was restored from the previous generation of its nodes file may have lost a vote. It votes again only when every election
  * with that vote is over: it waits for the election timeout, and for replies from a majority of the voters. If the lost vote helped to win
@@ -44,10 +44,11 @@ public final class Votes {
     /**
      * A request for the vote of this node.
      *
+     * @param receivedMs when the request has arrived
      * @param open whether the candidate may still count the vote
      * @param vote delivers the vote to the candidate
      */
-    private record Request(Node candidate, BusHeader header, BooleanSupplier open, Runnable vote) {}
+    private record Request(Node candidate, BusHeader header, long receivedMs, BooleanSupplier open, Runnable vote) {}
 
     /**
      * The last vote of this process for a replica of some primary.
@@ -63,6 +64,7 @@ public final class Votes {
     private final UnresolvedElections unresolved;
     private final Lease lease;
     private final RemoteGrants grants;
+    private final ForeignCandidates foreign;
 
     /** The deferred request for each primary that is to be replaced. */
     private final Map<Node, Request> deferred = new LinkedHashMap<>();
@@ -93,6 +95,7 @@ public final class Votes {
         this.unresolved = unresolved;
         this.lease = lease;
         this.grants = grants;
+        this.foreign = new ForeignCandidates(state, messages);
     }
 
     /** Called when this node has taken over from the voters of an earlier list, whose pledges it must honor. */
@@ -138,7 +141,7 @@ public final class Votes {
      */
     void request(Collection<Node> nodes, BusHeader request, BooleanSupplier campaigning, Runnable ownVote) {
         if (state.voters.names(state.myself)) {
-            decide(new Request(state.myself, request, campaigning, () -> {
+            decide(new Request(state.myself, request, state.nowMs, campaigning, () -> {
                 ownVote.run();
                 messages.requestVotes(nodes, request, campaigning);
             }));
@@ -152,7 +155,9 @@ public final class Votes {
         if (!state.voters.includes(state.myself)) {
             lease.consentTo(candidate, request);
         } else if (hasCurrentVoterList(candidate, link)) {
-            decide(new Request(candidate, request, () -> hasCurrentVoterList(candidate, link), () -> vote(candidate, request, link)));
+            foreign.onRequest(candidate, request);
+            decide(new Request(candidate, request, state.nowMs, () -> hasCurrentVoterList(candidate, link),
+                    () -> vote(candidate, request, link)));
         } else {
             messages.pong(link);
         }
@@ -163,18 +168,23 @@ public final class Votes {
         return link.votersVersion >= state.voters.list().version() || !candidate.countsNamedVoters;
     }
 
-    /** Grants the vote at once, or later if a pledge forbids it now. Logs the reason for a refusal. */
+    /** Grants the vote at once, or later if it must wait. Logs the reason for a refusal. */
     private void decide(Request request) {
         String refusal = refusal(request.candidate, request.header);
         if (refusal != null && isAlreadyGranted(request.candidate, request.header)) {
             request.vote.run();
         } else if (refusal != null) {
             state.warning("Failover auth denied to " + request.candidate + ": " + refusal);
-        } else if (pledges.forbidsVote(request.candidate, request.header)) {
+        } else if (mustWait(request)) {
             defer(request);
         } else {
             grant(request);
         }
+    }
+
+    private boolean mustWait(Request request) {
+        return pledges.forbidsVote(request.candidate, request.header)
+                || foreign.forbidsVote(request.candidate, request.header, request.receivedMs);
     }
 
     private void grant(Request request) {
@@ -255,7 +265,7 @@ public final class Votes {
     }
 
     /**
-     * Grants the deferred votes that no pledge forbids any more, and drops the requests that would now be refused. Called after every
+     * Grants the deferred votes that need not wait any more, and drops the requests that would now be refused. Called after every
      * input.
      */
     void step() {
@@ -264,7 +274,7 @@ public final class Votes {
         }
         List<Request> due = new ArrayList<>();
         for (Request each : deferred.values()) {
-            if (!isOpen(each) || refusal(each.candidate, each.header) != null || !pledges.forbidsVote(each.candidate, each.header)) {
+            if (!isOpen(each) || refusal(each.candidate, each.header) != null || !mustWait(each)) {
                 due.add(each);
             }
         }

@@ -2,12 +2,19 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.Fixtures;
 import io.granary.gossip.InSyncRecord;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.Output;
+import io.granary.gossip.PingExtension;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The write quorum beside Redis. The invariant fails if a primary lacks an acknowledged write. */
 final class MixedQuorumTest extends OnQuorumCluster {
@@ -24,6 +31,32 @@ final class MixedQuorumTest extends OnQuorumCluster {
         nodes(2, 3).forEach(voter -> restartAs(Server.REDIS, voter));
         simulation.run(4 * NODE_TIMEOUT_MS);
         awaitWrite();
+    }
+
+    /** Adds a Redis replica to the first shard of a cluster with strong consistency. */
+    private SimulatedNode joinRedisReplica() {
+        simulation.nodes().stream().filter(node -> node.server() == Server.GRANARY)
+                .forEach(node -> node.reconfigure(Fixtures.withPromise(node.settings())));
+        simulation.start(1, NODE_TIMEOUT_MS);
+        SimulatedNode redis = simulation.nodes().getLast();
+        redis.appearAs(Server.REDIS);
+        simulation.meet(primary, redis);
+        await(() -> simulation.nodes().stream().allMatch(node -> node.sees(redis) != null && redis.sees(node) != null));
+        simulation.ask(redis, new OperatorRequest.Replicate(primary.id().hex(), false));
+        await(() -> redis.replication().follows(primary));
+        simulation.run(2 * NODE_TIMEOUT_MS);
+        awaitWrite();
+        return redis;
+    }
+
+    private void letLag(SimulatedNode node) {
+        node.replication().stuck(true);
+        simulation.run(100);
+        awaitWrite();
+    }
+
+    private static boolean isVoteRequestOfGranary(BusMessage message) {
+        return message instanceof BusMessage.FailoverAuthRequest && message.header().stamp() != null;
     }
 
     private InSyncRecord stored() {
@@ -105,5 +138,151 @@ final class MixedQuorumTest extends OnQuorumCluster {
         primary.kill(true);
 
         await(() -> leads(replica));
+    }
+
+    @Test
+    void aRedisReplicaIsNotElectedWhileAReplicaInSyncCanTakeOver() {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        letLag(redis);
+        simulation.network().lose(MixedQuorumTest::isVoteRequestOfGranary);
+        primary.kill(true);
+        assertThat(simulation.runUntil(() -> leads(redis), 8 * NODE_TIMEOUT_MS)).as("Redis leads").isFalse();
+
+        simulation.network().lose(_ -> false);
+        await(() -> leads(replica));
+        awaitWrite();
+    }
+
+    /** The restarted replica cannot prove that it has all writes, so the shard waits for its primary. */
+    @Test
+    void aRedisReplicaIsNotElectedWithLessDataThanARestartedReplica() {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        letLag(redis);
+        replica.kill(true);
+        primary.kill(true);
+        replica.start();
+        assertThat(simulation.runUntil(() -> leads(redis), 8 * NODE_TIMEOUT_MS)).as("Redis leads").isFalse();
+
+        primary.start();
+        awaitWrite();
+    }
+
+    @Test
+    void redisVotersElectTheReplicaInSyncAlthoughARedisReplicaIsAhead() {
+        startWithRedisVoters();
+        SimulatedNode redis = joinRedisReplica();
+        putAhead(redis);
+        // the simulated Redis would campaign at once, but a real one waits for half a second
+        simulation.network().lose(message -> message instanceof BusMessage.FailoverAuthRequest && message.header().stamp() == null);
+        primary.kill(true);
+        await(() -> replica.sees(primary).is(NodeFlag.FAIL));
+
+        assertThat(simulation.runUntil(() -> leads(replica), 500)).as("the replica leads").isTrue();
+    }
+
+    /** The Redis replica gets writes that the replica in sync lacks, and that are therefore not acknowledged. */
+    private void putAhead(SimulatedNode redis) {
+        replica.replication().stuck(true);
+        await(() -> redis.replication().offset() > replica.replication().offset() + 1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRedisReplicaIsElectedIfNoOtherReplicaCanTakeOver(Absence absence) {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        switch (absence) {
+            case CRASHED -> replica.kill(true);
+            case EXCLUDED -> {
+                excludeTheReplica();
+                replica.replication().stuck(true);
+                simulation.network().heal();
+            }
+            case EMPTY -> {
+                replica.replication().syncs(false);
+                replica.replication().saveNothing();
+                replica.replication().stuck(true);
+                replica.kill(true);
+                replica.start();
+            }
+            case NO_FAILOVER -> replica.reconfigure(
+                    Fixtures.withReplicas(replica.settings(), Fixtures.replicas(0, true, 1, false, 10_000, true, "")));
+        }
+        primary.kill(true);
+        simulation.remove(NoAcknowledgedWriteLost.class);
+
+        await(() -> leads(redis));
+    }
+
+    enum Absence { CRASHED, EXCLUDED, EMPTY, NO_FAILOVER }
+
+    /** The primary yields to the Redis replica, and the replica in sync yields to the primary. */
+    @Test
+    void aRedisReplicaThatIsAheadOfAllReplacesARestartedPrimary() {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        putAhead(redis);
+        primary.replication().syncs(false);
+        primary.replication().save();
+        long savedOffset = primary.replication().offset();
+        await(() -> primary.sees(redis).offset() > savedOffset);
+        primary.kill(true);
+        primary.start();
+
+        await(() -> leads(redis));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRedisReplicaTakesOverInAManualFailover(OperatorRequest.FailoverKind kind) {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        if (kind != OperatorRequest.FailoverKind.AGREED) {
+            simulation.remove(NoAcknowledgedWriteLost.class);
+        }
+        simulation.ask(redis, new OperatorRequest.Failover(kind));
+
+        await(() -> leads(redis) && primary.replication().follows(redis) && replica.replication().follows(redis));
+    }
+
+    @Test
+    void aPrimaryWithOnlyARedisReplicaAcknowledgesWritesAfterARestart() {
+        startWithRedisVoters();
+        restartAs(Server.REDIS, replica);
+        await(() -> stored().members().size() == 1);
+        primary.reconfigure(Fixtures.withPromise(primary.settings()));
+        awaitWrite();
+        primary.kill(true);
+        // after the partition, some nodes connect to the primary before it reaches them
+        nodes(2, 4).forEach(node -> simulation.network().reject(node, List.of(primary)));
+        primary.start();
+        simulation.run(300);
+        simulation.network().heal();
+
+        awaitWrite();
+    }
+
+    /** Redis 6 drops a heartbeat with extensions. */
+    @Test
+    void aRestartedPrimarySendsRedisNoExtensions() {
+        start(3);
+        SimulatedNode redis = joinRedisReplica();
+        List<PingExtension> sent = new ArrayList<>();
+        simulation.add(new Invariant() {
+            @Override
+            public void does(SimulatedNode node, Output output, long nowMs) {
+                if (output instanceof Output.Send(long link, BusMessage.Heartbeat heartbeat)
+                        && simulation.network().peer(node, link) == redis) {
+                    sent.addAll(heartbeat.extensions());
+                }
+            }
+        });
+        primary.kill(true);
+        primary.start();
+        awaitWrite();
+
+        assertThat(sent).isEmpty();
     }
 }
