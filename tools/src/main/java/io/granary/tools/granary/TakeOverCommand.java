@@ -130,6 +130,10 @@ final class TakeOverCommand implements Callable<Integer> {
         screen.say("Give your applications the address of the cluster now."
                 + (refusesWrites ? " The old server refuses writes, and keeps its data." : ""));
         for (JsonNode each : result.path("commandsToGoBack")) {
+            List<String> forReads = each.path("readCommands").valueStream().map(JsonNode::asText).toList();
+            if (!forReads.isEmpty()) {
+                screen.say("  to let " + each.path("source").asText() + " serve reads again: " + String.join(", then ", forReads));
+            }
             screen.say("  to let " + each.path("source").asText() + " accept writes again: " + each.path("command").asText()
                     + (each.path("saved").asBoolean() ? ", then CONFIG REWRITE" : ""));
         }

@@ -165,7 +165,7 @@ final class ClusterMove implements AutoCloseable {
     void takeOver(double waitMsMax) throws IOException {
         applications.takeOver(target.any(), waitMsMax, stopsWriters);
         try (Contents before = Contents.ofCluster(anySource()); Contents after = Contents.ofCluster(Address.parse(target.any()))) {
-            applications.check(before, after);
+            applications.check(before.withoutReadFence(), after);
         }
     }
 

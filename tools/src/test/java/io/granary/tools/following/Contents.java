@@ -1,5 +1,7 @@
 package io.granary.tools.following;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.Bulk;
@@ -68,6 +70,17 @@ final class Contents implements AutoCloseable {
             }
         }
         return contents;
+    }
+
+    /** Checks that these old servers refuse reads after a take-over, and lets them serve reads again. */
+    Contents withoutReadFence() throws IOException {
+        for (Connection connection : connections) {
+            assertThatThrownBy(() -> connection.call("DBSIZE")).hasMessageStartingWith("NOPERM");
+        }
+        for (Connection connection : connections) {
+            connection.call("ACL", "SETUSER", "default", "+@all");
+        }
+        return this;
     }
 
     private static List<NodeReport> primaries(Address any) {

@@ -51,7 +51,7 @@ class FollowWithTlsTest {
         server.start();
         await().ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
         server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
-                "+exec", "+del", "+eval", "~granary:probe:*");
+                "+exec", "+del", "+eval", "+acl", "+command", "~granary:probe:*");
         return server;
     }
 
@@ -67,6 +67,7 @@ class FollowWithTlsTest {
         assertThat(run.out()).contains("has taken over");
 
         assertThatThrownBy(() -> server.ask("SET", "key", "late")).hasMessageStartingWith("NOREPLICAS");
+        assertThatThrownBy(() -> server.ask("GET", "key")).hasMessageStartingWith("NOPERM");
         try (Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
             assertThat(node.text("GET", "key")).isEqualTo("value changed");
         }

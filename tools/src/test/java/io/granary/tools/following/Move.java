@@ -242,7 +242,7 @@ final class Move implements AutoCloseable {
         try (Contents before = Contents.ofServer(server.address()); Contents after = standaloneServer == 0
                 ? Contents.ofCluster(Address.parse(target.any()))
                 : Contents.ofStandaloneServer(Address.parse(target.any()), standaloneServer)) {
-            applications.check(before, after);
+            applications.check(before.withoutReadFence(), after);
         }
     }
 

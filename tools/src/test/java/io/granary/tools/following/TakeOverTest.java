@@ -19,19 +19,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * After a take-over, the old side accepts no write and keeps no client. If that is not sure, there is no take-over. With
- * Redis 6 it is never sure.
+ * After a take-over, the old side accepts no write, serves no read and keeps no client. If it could accept writes, there is no take-over.
+ * With Redis 6 that is always so.
  */
 @Tag("system")
 class TakeOverTest {
 
     private static final String SCRIPT = "return redis.call('RPUSH', KEYS[1], 'job')";
-    /** The reply that proves the refusal. It is the last message before the decision. */
+    /** The reply that proves the refusal of writes, shortly before the decision. */
     private static final String PROOF = "-NOREPLICAS";
 
     @TempDir
@@ -63,7 +64,79 @@ class TakeOverTest {
             OldServer.start(primary);
             requireRefusal(primary);
             requireRefusal(replica);
+            requireNoReads(primary);
+            requireNoReads(replica);
         }
+    }
+
+    @EachOldServer(usually = {"REDIS_6", "REDIS_7", "REDIS_8", "VALKEY_9"})
+    void noUserReadsStaleValuesUntilTheOperatorGoesBack(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
+            TrialNode server = old.start("--aclfile", Files.createFile(folder.resolve("users.acl")).toString());
+            server.ask("SET", "key", "value");
+            server.ask("ACL", "SETUSER", "app", "on", ">secret", "~key", "+get", "+set");
+            if (program != OldServer.REDIS_6) {
+                server.ask("ACL", "SETUSER", "app", "-get", "(~other +strlen)", "(~key +get)");
+            }
+            server.ask("ACL", "SAVE");
+            server.ask("ACL", "LOAD");
+            List<String> before = rules(server);
+            old.follow(server);
+
+            Run run = Run.expecting(0, "take-over", old.node(), "--writers-stopped");
+
+            server.kill();
+            OldServer.start(server);
+            requireNoReads(server);
+            assertThatThrownBy(() -> readAsApplication(server)).hasMessageStartingWith("NOPERM");
+            if (program == OldServer.REDIS_8) {
+                assertThatThrownBy(() -> server.ask("VCARD", "vectors")).hasMessageStartingWith("NOPERM");
+            }
+            for (String line : run.out().lines().filter(each -> each.contains(" again: ")).toList()) {
+                for (String command : line.split(" again: ", -1)[1].split(", then ", -1)) {
+                    server.ask((Object[]) command.split(" ", -1));
+                }
+            }
+            server.kill();
+            OldServer.start(server);
+            assertThat(rules(server)).isEqualTo(before);
+            server.ask("SET", "key", "back");
+            assertThat(readAsApplication(server)).isEqualTo("back");
+        }
+    }
+
+    @EachOldServer(except = "REDIS_6")
+    void aServerWithoutAclIsAWarning(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
+            TrialNode server = old.start("--rename-command", "ACL", "");
+            String warning = server.address() + " cannot refuse reads";
+            assertThat(old.follow(server).err()).contains(warning);
+
+            assertThat(Run.expecting(0, "take-over", old.node()).err()).contains(warning, "stale values");
+
+            requireRefusal(server);
+        }
+    }
+
+    /** The words of each user are sorted, because their order changes with each start of Redis 6 and 7.0. */
+    private static List<String> rules(TrialNode server) throws IOException {
+        try (Connection operator = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
+            return operator.call("ACL", "LIST").items().stream()
+                    .map(user -> String.join(" ", Stream.of(user.text().split(" ", -1)).sorted().toList())).sorted().toList();
+        }
+    }
+
+    private static String readAsApplication(TrialNode server) throws IOException {
+        try (Connection application = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
+            application.call("AUTH", "app", "secret");
+            return application.text("GET", "key");
+        }
+    }
+
+    private static void requireNoReads(TrialNode server) {
+        assertThatThrownBy(() -> server.ask("GET", "key")).hasMessageStartingWith("NOPERM");
+        assertThatThrownBy(() -> server.ask("SCAN", 0)).hasMessageStartingWith("NOPERM");
+        assertThatThrownBy(() -> server.ask("EVAL", "return redis.call('GET', KEYS[1])", 1, "key")).hasMessageContaining(" run ");
     }
 
     private static void requireClosed(Connection client) {
@@ -152,11 +225,13 @@ class TakeOverTest {
             TrialNode server = old.start();
             try (TcpProxy line = new TcpProxy(server.address().port())) {
                 Run.expecting(0, "follow", line.address(), old.node());
+                List<String> before = rules(server);
                 line.before(PROOF, unchecked(() -> old.askCluster((Object[]) stop.split(" "))));
 
                 assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", "has stopped the following");
 
                 assertThat(server.ask("SET", "key", "value")).isEqualTo("OK");
+                assertThat(rules(server)).isEqualTo(before);
             }
         }
     }

@@ -91,11 +91,18 @@ class StopFollowingTest {
 
     @Simulated
     void aTakeOverMovesTheWrites() throws IOException {
+        try (Connection operator = Connection.open(Address.parse(old), TIMEOUT_MS)) {
+            operator.call("ACL", "SETROLE", "reader", "~*", "+get");
+            operator.call("ACL", "SETUSER", "report", "on", ">secret", "role=reader");
+        }
+
         assertThat(Run.expecting(0, "take-over", any).out()).contains("The old server refuses writes");
 
         try (Connection before = Connection.open(Address.parse(old), TIMEOUT_MS);
                 Connection after = Connection.open(Address.parse(any), TIMEOUT_MS)) {
             assertThatThrownBy(() -> before.call("SET", "key", "late")).hasMessageStartingWith("NOREPLICAS");
+            before.call("AUTH", "report", "secret");
+            assertThatThrownBy(() -> before.call("GET", "key")).hasMessageStartingWith("NOPERM");
             assertThat(after.text("GETSET", "key", "new")).isEqualTo("value");
         }
     }

@@ -27,6 +27,7 @@ final class ShardWrites implements AutoCloseable {
     /** The primary, its replicas, and theirs. */
     private final List<UpstreamWrites> servers = new ArrayList<>();
     private final List<UpstreamWrites> saved = new ArrayList<>();
+    private final List<UpstreamWrites> savedAclFiles = new ArrayList<>();
     private final List<String> gaps = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private long offset;
@@ -83,6 +84,7 @@ final class ShardWrites implements AutoCloseable {
             } catch (NodeConnection.Refusal refusal) {
                 gaps.add(each.server() + " does not allow CONFIG, so it cannot refuse writes (" + refusal.text().strip() + ")");
             }
+            prepareRefusalOfReads(each);
             if (each.canRefuse() && !each.canRefuseScripts()) {
                 gaps.add(each.server() + " is older than Redis 7, so its scripts can write although it refuses other writes");
             }
@@ -97,6 +99,20 @@ final class ShardWrites implements AutoCloseable {
         primary.probe().stream().filter(reply -> reply.isError() && !isRefusal(reply)).findFirst().ifPresent(error -> gaps.add(
                 primary.server() + " does not allow DEL and EVAL of a key granary:probe:*, which prove that it refuses writes ("
                         + error.text().strip() + ")"));
+    }
+
+    private void prepareRefusalOfReads(UpstreamWrites server) throws IOException {
+        String reason = "it cannot refuse writes";
+        try {
+            if (server.canRefuse()) {
+                server.reads().prepareRefusal();
+                return;
+            }
+        } catch (NodeConnection.Refusal refusal) {
+            reason = refusal.text().strip();
+        }
+        warnings.add(server.server() + " cannot refuse reads, so after a take-over its clients get stale values without an error. "
+                + "Shut it down then (" + reason + ")");
     }
 
     /** After a failover by Sentinel, the former primary keeps its role for some seconds, while the applications write to the new one. */
@@ -199,6 +215,16 @@ final class ShardWrites implements AutoCloseable {
         }
     }
 
+    /** Fails unless each server that allows it refuses reads. The servers refuse writes, and the cluster has their last changes. */
+    void refuseReads() throws IOException {
+        for (UpstreamWrites each : servers.stream().filter(server -> server.reads().canRefuse()).toList()) {
+            Frame reply = each.reads().refuse();
+            if (!reply.isError()) {
+                throw new IOException(each.server() + " should refuse reads, but answers DBSIZE with " + reply.text());
+            }
+        }
+    }
+
     /** The cluster has taken over. Nothing can undo that, so each failure becomes a warning. */
     void conclude() {
         for (UpstreamWrites each : servers) {
@@ -214,6 +240,13 @@ final class ShardWrites implements AutoCloseable {
                 }
             } catch (IOException failure) {
                 warnings.add(each.server() + " refuses writes only until it restarts (" + failure.getMessage() + ")");
+            }
+            try {
+                if (saved.contains(each) && each.reads().canRefuse() && each.reads().saveAclFile()) {
+                    savedAclFiles.add(each);
+                }
+            } catch (IOException failure) {
+                warnings.add(each.server() + " refuses reads only until it restarts (" + failure.getMessage() + ")");
             }
         }
         try {
@@ -270,13 +303,15 @@ final class ShardWrites implements AutoCloseable {
 
     private void warnOfRefusal(Server replica, String reason) {
         services.log().warning("Cannot check min-replicas-to-write at " + replica + ", a replica of the followed server: " + reason
-                + ". If a take-over was undone, this replica may refuse writes after a failover");
+                + ". If a take-over was undone, this replica may refuse reads, and writes after a failover");
     }
 
-    /** How an operator lets each server accept writes again, as JSON objects. */
+    /** How an operator lets each server accept reads and writes again, as JSON objects. */
     List<String> commandsToGoBack() {
         return servers.stream().filter(UpstreamWrites::canRefuse).map(each -> new Json()
                 .put("source", each.server().toString())
+                .putTexts("readCommands", Stream.concat(each.reads().commandsToAccept().stream(),
+                        savedAclFiles.contains(each) ? Stream.of("ACL SAVE") : Stream.empty()).toList())
                 .put("command", each.commandToAccept())
                 .put("saved", saved.contains(each))
                 .toString()).toList();

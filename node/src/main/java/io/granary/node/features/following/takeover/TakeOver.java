@@ -22,7 +22,7 @@ import java.util.function.Function;
  * <pre>
  * 1. the upstream lets all writes wait, for a limited time
  * 2. the cluster gets the changes up to the last write
- * 3. the upstream and its replicas refuse writes, and end the connections of their clients; the runner proves the refusal
+ * 3. the upstream and its replicas refuse writes and reads, and disconnect their clients; the runner proves the refusal
  * 4. the runner stores its decision in the cluster
  * 5. the cluster accepts writes
  * 6. the upstream ends the connections of its subscribers, and saves the refusal
@@ -131,6 +131,8 @@ final class TakeOver {
             if (provable) {
                 atEach(sides, side -> side.upstream.proveRefusal());
             }
+            // after the proof, which ends the connections of earlier runners, so that their undo cannot arrive later
+            atEach(sides, side -> side.upstream.refuseReads());
             decision.store(plan, sides.stream().flatMap(side -> side.upstream.refusing().stream()).toList());
         } catch (IOException | RuntimeException failure) {
             undo(plan, sides, clean);

@@ -32,6 +32,7 @@ final class UpstreamWrites implements AutoCloseable {
 
     private final Server server;
     private final NodeConnection connection;
+    private final UpstreamReads reads;
     /** The reply to INFO when the connection began. */
     private final Map<String, String> facts;
     private final int version;
@@ -62,6 +63,7 @@ final class UpstreamWrites implements AutoCloseable {
             connection.close();
             throw e;
         }
+        reads = new UpstreamReads(connection, facts.containsKey("module"));
         id = facts.getOrDefault("master_replid", "");
         version = UpstreamServers.version(facts.get("redis_version"));
         String kind = version >= 500 ? "replicas" : "slaves";
@@ -73,6 +75,11 @@ final class UpstreamWrites implements AutoCloseable {
 
     Server server() {
         return server;
+    }
+
+    /** The server refuses reads only while it refuses writes, so {@link #refuses} finds both. */
+    UpstreamReads reads() {
+        return reads;
     }
 
     List<Server> replicas() {
@@ -309,9 +316,10 @@ final class UpstreamWrites implements AutoCloseable {
         }
     }
 
-    /** Lets the server accept writes again if a take-over has made it refuse them. */
+    /** Lets the server accept reads and writes again if a take-over has made it refuse them. */
     void accept() throws IOException {
         if (refuses()) {
+            reads.accept();
             connection.order("CONFIG", "SET", replicas, Integer.toString(setting(replicas) % NEVER_ENOUGH));
         }
     }

@@ -1,6 +1,6 @@
 /**
- * The cutover at the end of a migration: the old servers reject writes, and then the cluster accepts them. {@code TakeOver} has the steps,
- * and {@code TakeOverRecovery} completes or undoes them after a failure. Other packages see only {@code OldServers}.
+ * The cutover at the end of a migration: the old servers reject writes and reads, and then the cluster accepts writes. {@code TakeOver} has
+ * the steps, and {@code TakeOverRecovery} completes or undoes them after a failure. Other packages see only {@code OldServers}.
  *
  * <p>This package must never let both sides accept writes at the same time.
  */
