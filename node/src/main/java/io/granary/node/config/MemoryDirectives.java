@@ -15,8 +15,8 @@ final class MemoryDirectives {
                             + "lower, or if this is 0. Without either, the limit is the memory of the machine.").effective().ofNode(),
             of("maxmemory", new SizeOrAuto(), "0",
                     "The maximum dataset size, above which the node evicts keys or rejects writes; with 0, only the memory limit "
-                            + "applies. `auto` is 90% of the memory limit minus 150 MB, up to 80% of that limit. Raising it beyond 25 GiB [may "
-                            + "require a restart](limits.md#maximum-dataset-size).")
+                            + "applies. `auto` is 90% of the memory limit minus 150 MB, up to 80% of that limit. Raising it beyond "
+                            + "25 GiB [may require a restart](limits.md#maximum-dataset-size).")
                     .effective().ofNode(),
             of("maxmemory-policy",
                     new OneOf("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",

@@ -138,9 +138,8 @@ final class NumberedWriter extends ClientThreads {
         long asked = System.nanoTime();
         try (Connection connection = Connection.open(old.get(), ACCESS)) {
             connection.call("SELECT", database);
-            Frame last = connection.call("LINDEX", list(), -1);
             // a write whose reply was lost in a failure may have been done
-            written = last instanceof Frame.Null ? 0 : Integer.parseInt(last.text());
+            written = numberIn(connection.call("LINDEX", list(), -1));
             while (!isStopped()) {
                 standsStill = held;
                 if (held) {
@@ -155,7 +154,12 @@ final class NumberedWriter extends ClientThreads {
                 LockSupport.parkNanos(paceNanos);
             }
         } catch (ErrorReply refusal) {
-            if (String.valueOf(refusal.getMessage()).startsWith("NOREPLICAS")) {
+            boolean refusesReads = String.valueOf(refusal.getMessage()).startsWith("NOPERM");
+            if (refusesReads) {
+                // the cluster has the last write by then
+                written = numberIn(place.run(database, "LINDEX", list(), -1));
+            }
+            if (refusesReads || String.valueOf(refusal.getMessage()).startsWith("NOREPLICAS")) {
                 writeLater();
                 waitedNanos = System.nanoTime() - asked;
                 moved = true;
@@ -166,6 +170,10 @@ final class NumberedWriter extends ClientThreads {
         } catch (IOException _) {
             LockSupport.parkNanos(RETRY_NANOS);   // the server has failed: the next attempt asks for the new one
         }
+    }
+
+    private static int numberIn(Frame element) {
+        return element instanceof Frame.Null ? 0 : Integer.parseInt(element.text());
     }
 
     /** Writes the next number to the new place. If the reply is lost, the list shows whether the number was written. */
