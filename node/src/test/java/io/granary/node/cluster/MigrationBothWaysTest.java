@@ -135,8 +135,7 @@ final class MigrationBothWaysTest {
 
     /** Returns the primaries. The Granary nodes are no members yet. */
     private List<RedisServer> startCluster(Other other, int granaryNodes) throws IOException {
-        ours = EmbeddedCluster.unformed(granaryNodes, "--cluster-node-timeout", NODE_TIMEOUT_MS, "--appendonly", "yes",
-                "--appendfsync", "always", "--cluster-promise", "on");
+        ours = EmbeddedCluster.unformed(granaryNodes, "--cluster-node-timeout", NODE_TIMEOUT_MS, "--appendonly", "yes");
         List<RedisServer> primaries = List.of(start(other), start(other), start(other));
         assertThat(RedisCli.run("--cluster", "create", primaries.get(0).address(), primaries.get(1).address(), primaries.get(2).address(),
                 "--cluster-yes")).contains("[OK] All 16384 slots covered.");
