@@ -313,6 +313,11 @@ public final class Node implements Server {
         return condition.lacksReplicas() || copies.replicas().quorum().shortfall() != null;
     }
 
+    /** Whether the last write to the append-only file has failed. */
+    public boolean cannotAppend() {
+        return condition.restrictions().isActive(Restriction.AOF_FAILED);
+    }
+
     public Configuration configuration() {
         return base.configuration();
     }

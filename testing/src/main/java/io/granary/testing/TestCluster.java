@@ -376,7 +376,8 @@ public final class TestCluster implements AutoCloseable {
         nodes().stream().filter(node -> !node.isRunning()).forEach(this::restart);
         cluster.awaitOk();
         // a replication link can survive a cut, so the replicas may look healthy before they have acknowledged anything
-        await(() -> isOk() && nodes().stream().noneMatch(EmbeddedNode::awaitsReplicas), "not all primaries accept writes");
+        await(() -> isOk() && nodes().stream().noneMatch(node -> node.awaitsReplicas() || node.awaitsDisk()),
+                "not all primaries accept writes");
     }
 
     /** Waits for a condition. */

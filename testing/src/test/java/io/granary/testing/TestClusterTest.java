@@ -120,14 +120,14 @@ class TestClusterTest {
 
     @Test
     void aFullDiskRefusesWritesUntilItHasRoom() {
-        client.set("cart:42", "3 books");
+        client.set("owner:{cart:42}", "Ada");
         EmbeddedNode primary = cluster.primaryOf("cart:42");
 
         cluster.fillDisk(primary);
 
         await().untilAsserted(() -> assertThatThrownBy(() -> client.set("cart:42", "4 books"))
                 .isInstanceOf(JedisDataException.class).hasMessageContaining("No space left on device"));
-        assertThat(client.get("cart:42")).isIn("3 books", "4 books");
+        assertThat(client.get("owner:{cart:42}")).isEqualTo("Ada");
 
         cluster.clearDisk(primary);
         await().ignoreExceptions().until(() -> "OK".equals(client.set("cart:42", "5 books")));

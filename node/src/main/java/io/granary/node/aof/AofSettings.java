@@ -7,6 +7,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.config.TextSetting;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** The directives of the append-only file. */
@@ -152,5 +153,9 @@ final class AofSettings {
 
     boolean clustered() {
         return configuration.flag("cluster-enabled").value();
+    }
+
+    List<Path> clusterFiles() {
+        return List.of(configuration.nodesFile(), Configuration.sharedStateFile(configuration.nodesFile()));
     }
 }

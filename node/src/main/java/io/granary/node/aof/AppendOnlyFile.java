@@ -254,7 +254,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
             NodeThreads.sleep(POLL_MS);
             // a node that has become a replica meanwhile writes its base file after the full sync
             if (rewrites.failure() != null && state.possible()) {
-                throw new StartFailure("Can't create the append only file: " + rewrites.failure());
+                throw new StartFailure("Can't create the append only file: " + rewrites.failure(),
+                        "Set 'dir' to a writable directory with free space, or run without files: save \"\" and no 'appendonly yes'.");
             }
         }
     }

@@ -33,7 +33,7 @@ final class FileAges {
 
     /** @param parts the files of the append-only file in their order, at least one */
     FileAges(Disk disk, Path rdbFile, List<Path> parts) throws IOException {
-        rdb = RdbHeader.read(disk, rdbFile);
+        rdb = disk.exists(rdbFile) ? RdbHeader.read(disk, rdbFile) : RdbHeader.NONE;
         boolean hasSnapshot = AofFolder.beginsWithSnapshot(disk, parts.getFirst());
         base = hasSnapshot ? RdbHeader.read(disk, parts.getFirst()) : RdbHeader.NONE;
         ReplicationPoint point = base.point();
@@ -87,6 +87,12 @@ final class FileAges {
         // early releases saved no former IDs
         boolean renamed = point != null && point.offset() == offset;
         return base.point() != null && offset != IncrementTail.UNKNOWN && !renamed && rdb.createdSeconds() > base.createdSeconds();
+    }
+
+    /** Whether commands may follow the base file. */
+    boolean hasCommands() {
+        ReplicationPoint point = base.point();
+        return point == null || point.offset() != offset;
     }
 
     /** Whether Redis or Valkey has written the end of the append-only file. */

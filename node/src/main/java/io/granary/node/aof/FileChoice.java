@@ -59,7 +59,11 @@ final class FileChoice {
             if (parts.isEmpty() || (!settings.enabled() && !claimsDisabledAof())) {
                 return false;
             }
+            requireOwnAof();
             Source source = rdb.hasFile() ? ofBoth(parts) : withoutRdb();
+            if (source == Source.AOF && entersClusterMode()) {
+                source = withoutCommandsOfSingleServer(parts);
+            }
             record(source);
             if (source != selected() && (source == Source.AOF || rdb.hasFile())) {
                 log.warning("Loading " + (source == Source.AOF ? aofPath() : rdb.file()) + " although 'appendonly' is "
@@ -77,6 +81,34 @@ final class FileChoice {
             log.warning(rdb.file() + " and " + aofPath() + " cannot be compared, so 'appendonly' decides: " + DiskReason.of(reason));
             return settings.enabled() && folder.isStored();
         }
+    }
+
+    /** Servers that never asked for an append-only file may share a directory, and differ only in their {@code dbfilename}. */
+    private void requireOwnAof() throws IOException, StartFailure {
+        String other = settings.isEnabledChosen() ? null : order.rdbNameOfOtherServer();
+        if (other != null) {
+            throw new StartFailure(aofPath() + " belongs to a server with 'dbfilename " + other + "'.",
+                    "Give each server its own 'dir' or 'appenddirname'. If this is the same server, start it with 'appendonly yes'.");
+        }
+    }
+
+    /** A cluster node that has lost only its nodes file still has the shared state beside it. */
+    private boolean entersClusterMode() {
+        return settings.clustered() && !settings.isEnabledChosen() && settings.clusterFiles().stream().noneMatch(disk::exists);
+    }
+
+    /** A cluster node cannot replay a command with keys of several slots. */
+    private Source withoutCommandsOfSingleServer(List<Path> parts) throws IOException, StartFailure {
+        FileAges ages = new FileAges(disk, rdb.file(), parts);
+        if (!ages.hasCommands()) {
+            return Source.AOF;
+        }
+        if (ages.relation() == Relation.EQUAL) {
+            return Source.RDB;
+        }
+        throw new StartFailure(aofPath() + " has the newest data, and may have commands that a cluster node cannot replay.",
+                "Start the server once without cluster mode, and stop it with SHUTDOWN SAVE. If the files are those of a cluster node, "
+                        + "start it with 'appendonly yes'.");
     }
 
     private boolean isAofKnownToBeNewer() {

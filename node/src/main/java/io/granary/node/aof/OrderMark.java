@@ -85,6 +85,12 @@ final class OrderMark {
         return lines.isEmpty() ? null : lines.getLast().superseded();
     }
 
+    /** The {@code dbfilename} of the last server with this append-only file, if this server has never used the file; otherwise null. */
+    @Nullable String rdbNameOfOtherServer() throws IOException {
+        List<Line> lines = read();
+        return lines.isEmpty() || !ofThisName().isEmpty() ? null : lines.getLast().rdbName();
+    }
+
     /** Describes the present RDB file, and no other one. */
     synchronized void set(Superseded superseded) throws IOException {
         replace(List.of(new Line(OwnMark.fingerprint(disk, rdb.get()), superseded, nameOf(rdb.get()))));

@@ -11,7 +11,6 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.Promise;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** The directives about the cluster, as the parts of it want them. */
@@ -119,7 +118,7 @@ final class ClusterSettings {
     }
 
     Path nodesFile() {
-        return Objects.requireNonNull(configuration.path("cluster-config-file"));
+        return configuration.nodesFile();
     }
 
     private int announced(String directive, int own) {

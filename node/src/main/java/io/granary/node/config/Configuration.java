@@ -186,6 +186,15 @@ public final class Configuration {
         return setting.isEmpty() ? null : directory().resolve(setting.value());
     }
 
+    public Path nodesFile() {
+        return Objects.requireNonNull(path("cluster-config-file"));
+    }
+
+    /** The file with the users, functions and settings that a node shares with its cluster. */
+    public static Path sharedStateFile(Path nodesFile) {
+        return nodesFile.resolveSibling(nodesFile.getFileName() + ".shared").toAbsolutePath();
+    }
+
     /**
      * The renames of {@code rename-command}, in order: old names in lower case, and new ones. An empty new name removes the command. This
      * version may not have all of these commands.

@@ -10,7 +10,7 @@ import java.util.Set;
 public final class QuorumLines {
 
     public static final String QUORUM = "cluster-write-quorum";
-    static final Set<String> NAMES = Set.of(QUORUM, "cluster-linearizable-reads", "cluster-replica-exclusion");
+    public static final Set<String> NAMES = Set.of(QUORUM, "cluster-linearizable-reads", "cluster-replica-exclusion");
 
     private Promise least = Promise.OFF;
 

@@ -118,6 +118,11 @@ public final class EmbeddedNode {
                 && replicas.stream().anyMatch(replica -> !needsOtherZone || view.isInOtherZone(replica.id()));
     }
 
+    /** Whether this node still refuses writes because it could not write its append-only file. */
+    public boolean awaitsDisk() {
+        return running().cannotAppend();
+    }
+
     /** Starts the node; {@link IllegalStateException} with its reason if it cannot start. */
     public void start() {
         try {

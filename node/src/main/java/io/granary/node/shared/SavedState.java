@@ -1,6 +1,7 @@
 package io.granary.node.shared;
 
 import io.granary.node.acl.AclName;
+import io.granary.node.config.QuorumLines;
 import io.granary.node.process.StartFailure;
 import io.granary.persistence.disk.FileDisk;
 import java.io.IOException;
@@ -100,7 +101,10 @@ public final class SavedState {
 
     /** The values of the settings, as CONFIG GET shows them. */
     public Map<String, String> settings() {
-        return contents(SharedKind.SETTING);
+        Map<String, String> settings = contents(SharedKind.SETTING);
+        // a backup of release 0.7 may have these, but the promise is no part of a backup
+        settings.keySet().removeAll(QuorumLines.NAMES);
+        return settings;
     }
 
     /** The search indexes that cover the cluster: the arguments of FT.CREATE behind the name. */

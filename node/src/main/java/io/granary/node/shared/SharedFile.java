@@ -1,5 +1,6 @@
 package io.granary.node.shared;
 
+import io.granary.node.config.Configuration;
 import io.granary.node.process.StartFailure;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
@@ -32,7 +33,7 @@ final class SharedFile {
 
     SharedFile(Disk disk, Path nodesFile) {
         this.disk = disk;
-        this.file = nodesFile.resolveSibling(nodesFile.getFileName() + ".shared").toAbsolutePath();
+        this.file = Configuration.sharedStateFile(nodesFile);
         this.changes = file.resolveSibling(file.getFileName() + ".changes");
     }
 

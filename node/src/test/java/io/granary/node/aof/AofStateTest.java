@@ -45,7 +45,7 @@ class AofStateTest {
 
     private AofState state(String sync) {
         log.activate(ID);
-        AofSettings settings = new AofSettings(Configuration.of("--appendfsync", sync), () -> false);
+        AofSettings settings = new AofSettings(Configuration.of("--appendonly", "no", "--appendfsync", sync), () -> false);
         state = new AofState(log, settings, new NodeCondition(), () -> gate);
         log.onDropped(state::dataReplaced);
         writer = new LogWriter(log, settings, state::end, () -> 0, Clock.SYSTEM, NodeLog.silent(), new LogWriter.Listener() {

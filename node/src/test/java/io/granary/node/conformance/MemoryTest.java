@@ -25,7 +25,7 @@ class MemoryTest {
 
     @BeforeAll
     void start() {
-        node = TestNode.start();
+        node = TestNode.start("--appendonly", "no");
         client = node.connect();
     }
 

@@ -58,7 +58,8 @@ public interface LiveServer extends Listening, AutoCloseable {
         GRANARY {
             @Override
             public LiveServer start(String... directives) {
-                return TestNode.start(directives);
+                // the same persistence as the other kinds
+                return TestNode.start(Stream.concat(Stream.of("--appendonly", "no"), Stream.of(directives)).toArray(String[]::new));
             }
         },
         REDIS {

@@ -117,7 +117,8 @@ class TakenAddressTest {
     }
 
     private static void replicaKeepsItsData(String reason, String... ofStranger) {
-        try (EmbeddedCluster ours = EmbeddedCluster.startWithReplicas(1, 1); TestNode stranger = TestNode.start(ofStranger)) {
+        try (EmbeddedCluster ours = EmbeddedCluster.startWithReplicas(1, 1, "--cluster-shared", "");
+                TestNode stranger = TestNode.start(ofStranger)) {
             int primary = ours.node(0).port();
             int replica = ours.node(1).port();
             assertThat(cli(primary, "SET", "key", "ours")).isEqualTo("OK");

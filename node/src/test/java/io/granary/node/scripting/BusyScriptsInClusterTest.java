@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** In a cluster, an endless script blocks only its slot, whichever event loop another client is on. */
 class BusyScriptsInClusterTest {
@@ -19,13 +21,18 @@ class BusyScriptsInClusterTest {
     private static final String ENDLESS = "while true do end";
 
     private static EmbeddedCluster start() {
-        return EmbeddedCluster.start(1, "--io-threads", "3", "--busy-reply-threshold", "20");
+        return start("on");
     }
 
-    @Test
-    void otherSlotsAreServed() {
+    private static EmbeddedCluster start(String promise) {
+        return EmbeddedCluster.start(1, "--io-threads", "3", "--busy-reply-threshold", "20", "--cluster-promise", promise);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"on, (error) BUSY", "off, (integer) 1"})
+    void otherSlotsAreServed(String promise, String count) {
         List<Connection> clients = new ArrayList<>();
-        try (EmbeddedCluster cluster = start()) {
+        try (EmbeddedCluster cluster = start(promise)) {
             int port = cluster.node(0).port();
             for (int i = 0; i < CLIENTS; i++) {
                 clients.add(Connection.raw(port));
@@ -38,7 +45,7 @@ class BusyScriptsInClusterTest {
                 assertThat(client.cli("SET", "free", "1")).isEqualTo("OK");
                 assertThat(client.cli("EVAL", "return redis.call('INCR', KEYS[1])", "1", "free")).isEqualTo("(integer) 2");
                 assertThat(client.cli("PING")).isEqualTo("PONG");
-                assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 1");
+                assertThat(client.cli("DBSIZE")).as("a linearizable count needs all slots").startsWith(count);
                 assertThat(client.cli("FLUSHALL")).startsWith("(error) BUSY");
             }
             assertThat(clients.getFirst().cli("SCRIPT", "KILL")).isEqualTo("OK");

@@ -25,7 +25,8 @@ class DataLockTest {
     private Path folder;
 
     private TestNode start(String... directives) {
-        return TestNode.start(Stream.concat(Stream.of("--dir", folder.toString()), Stream.of(directives)).toArray(String[]::new));
+        return TestNode.start(
+                Stream.concat(Stream.of("--dir", folder.toString(), "--appendonly", "no"), Stream.of(directives)).toArray(String[]::new));
     }
 
     private static String ask(TestNode node, String command) {

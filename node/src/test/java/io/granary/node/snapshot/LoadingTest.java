@@ -41,7 +41,7 @@ class LoadingTest {
 
     /** Saves a file with three keys in two databases. One of the keys has expired long ago. */
     private void save() {
-        try (LiveServer server = TestNode.start("--dir", folder.toString()); Connection client = server.connect()) {
+        try (LiveServer server = TestNode.start("--dir", folder.toString(), "--appendonly", "no"); Connection client = server.connect()) {
             client.ask("SET", "a", "1");
             client.ask("SET", "b", "text ".repeat(20));
             client.ask("SET", "short", "lived", "PX", "1");
