@@ -101,7 +101,8 @@ class AtomicUnitsTest {
     private static void moveJobsBesideReplica(Connection client, Path directory) {
         client.configure("repl-diskless-sync-delay", "0");
         client.configure("repl-backlog-size", "1mb");
-        try (TestNode replica = start("--enable-debug-command", "yes", "--dir", directory.toString(), "--dbfilename", "copy.rdb");
+        try (TestNode replica = start("--enable-debug-command", "yes", "--dir", directory.toString(), "--dbfilename", "copy.rdb",
+                        "--appendonly", "no");
                 Connection ofReplica = replica.connect()) {
             ask(ofReplica, "REPLICAOF 127.0.0.1 " + info(client, "tcp_port"));
             await().until(() -> ofReplica.cli("INFO", "replication").contains("master_link_status:up"));

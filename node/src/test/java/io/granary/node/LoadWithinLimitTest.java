@@ -82,7 +82,7 @@ class LoadWithinLimitTest {
         int large = 215_000;
         int small = 1000;
         try (SimulatedServer server = new SimulatedServer(folder, List.of("--memory-limit", Long.toString(LIMIT_BYTES),
-                "--maxmemory-policy", "allkeys-lru", "--cluster-enabled", "yes", "--enable-debug-command", "yes"))) {
+                "--maxmemory-policy", "allkeys-lru", "--cluster-enabled", "yes", "--enable-debug-command", "yes", "--appendonly", "no"))) {
             server.start();
             long maxmemory;
             try (Connection client = server.connect()) {

@@ -174,6 +174,11 @@ public final class EmbeddedCluster implements AutoCloseable {
                     .allMatch(list -> list.isNamed() && !list.isChanging()), "not all nodes know the voters");
         }
         awaitOk();
+        for (int i = primaries; i < nodes.size() && !plan.isWitness(i); i++) {
+            EmbeddedNode replica = nodes.get(i);
+            EmbeddedNode primary = nodes.get(i % primaries);
+            await(() -> !replica.awaitsWriteQuorumOf(primary), "not all replicas can take over");
+        }
     }
 
     /** Lets the first node meet the nodes that it does not know, unless it is doing so. */

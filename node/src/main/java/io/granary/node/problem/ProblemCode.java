@@ -135,7 +135,7 @@ public enum ProblemCode {
     // ---- what all nodes have in common, and features ----
 
     /** The nodes of the problem, if any, are members that cannot keep {@code cluster-promise}. */
-    PROMISE_SHORT("Upgrade or remove the nodes that cannot keep the promise, and run granary promise on"),
+    PROMISE_SHORT("Replace the nodes that cannot keep the promise with Granary, or set it with granary promise"),
     COMPRESSION_REFUSED("Correct what the cause names, or change the directive compression back"),
     SHARED_STATE_UNSAVED("Free up space on its disk; then it continues by itself"),
     SHARED_STATE_APART("Correct what the cause names; then the nodes exchange their state by themselves"),

@@ -1,6 +1,7 @@
 package io.granary.node.shards;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.ReplicationMode;
 import io.granary.node.condition.NodeCondition;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.Slot;
@@ -102,11 +103,18 @@ public final class ServedSlots {
         if (!condition.linearizable()) {
             return slots;
         }
-        if (condition.handsOver() || condition.replica()) {
+        if (condition.handsOver() || (condition.replica() && !followsForeignPrimary())) {
             return SlotSet.EMPTY;
         }
         SlotSet held = condition.restrictions().state().held();
         return held.isEmpty() ? slots : slots.minus(held);
+    }
+
+    /** Redis and Valkey cannot answer for their slots, and their reads are not linearizable anyway. */
+    private boolean followsForeignPrimary() {
+        ClusterView now = view.get();
+        return now != null && now.nodes().stream()
+                .anyMatch(node -> node.id().equals(now.myself().primary()) && node.replicationMode() == ReplicationMode.FOREIGN);
     }
 
     /** The slots that this node or its primary owns, or imports. A replica that has not been in sync may lack whole slots. */

@@ -4,7 +4,11 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationMode;
+import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.node.config.Promise;
+import io.granary.persistence.disk.Disk;
+import java.io.IOException;
+import java.nio.file.Path;
 
 /**
  * The promise of a node without a {@code cluster-promise} line, until its cluster has stored one.
@@ -16,17 +20,20 @@ import io.granary.node.config.Promise;
 final class DefaultPromise {
 
     /**
-     * Whether the node has started with the files of a cluster that may have no in-sync records. With a quorum, such a primary would wait
-     * for each dead replica, because no record shows that it has confirmed nothing.
+     * Whether the node has started with the nodes file of a cluster without in-sync records. With a quorum, such a primary would wait for
+     * each dead replica, because no record shows that it has confirmed nothing.
      */
     private boolean upgrading;
 
-    DefaultPromise(boolean hasNodesFile) {
-        upgrading = hasNodesFile;
-    }
-
-    /** The promise before the node has read its nodes file. */
-    Promise atStart() {
+    /** The promise with which the node starts, before it has a view of its cluster. */
+    Promise atStart(Disk disk, Path nodesFile) {
+        try {
+            upgrading = disk.exists(nodesFile) && NodesFile.load(disk.read(nodesFile), null) instanceof NodesFile.Loaded loaded
+                    && (loaded.file().records() == null || loaded.file().records().records().isEmpty());
+        } catch (IOException _) {
+            // the start of the cluster reports the reason
+            upgrading = false;
+        }
         return upgrading ? Promise.OFF : Promise.ON;
     }
 

@@ -31,7 +31,7 @@ public final class Sharing {
     private final TextSetting parts;
     private final @Nullable Promise chosenPromise;
     private final Promise leastPromise;
-    private final DefaultPromise defaultPromise;
+    private final DefaultPromise defaultPromise = new DefaultPromise();
     private final SharedState state;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
@@ -45,7 +45,6 @@ public final class Sharing {
         parts = configuration.text("cluster-shared");
         chosenPromise = !clustered || configuration.choice(Promise.DIRECTIVE).isChosen() ? configuration.promise() : null;
         leastPromise = clustered ? configuration.leastPromise() : Promise.OFF;
-        defaultPromise = new DefaultPromise(clustered && disk.exists(configuration.nodesFile()));
         SharedFile file = new SharedFile(disk, configuration.nodesFile());
         Content content = new Content(SharedDocument.EMPTY, true);
         SharedDocument changes = SharedDocument.EMPTY;
@@ -65,7 +64,9 @@ public final class Sharing {
         if (shares(SharedKind.SETTING)) {
             preset(configuration, log);
         }
-        configuration.promise(clustered ? SharedPromise.in(document(), this, defaultPromise.atStart()) : Promise.OFF, false);
+        if (clustered) {
+            configuration.promise(SharedPromise.in(document(), this, defaultPromise.atStart(disk, configuration.nodesFile())), false);
+        }
     }
 
     private void preset(Configuration configuration, NodeLog log) {

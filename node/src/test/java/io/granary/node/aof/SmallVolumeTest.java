@@ -135,7 +135,7 @@ class SmallVolumeTest {
 
     @Simulated
     void aShutdownNeedsItsSaveIfTheAppendOnlyFileIsNotOnDisk() throws IOException {
-        node = server(2.8, "--save", "3600 1");
+        node = server(2.8, "--save", "3600 1", "--appendfsync", "everysec");
         assertThat(write(KEYS)).isEqualTo("OK");
         node.disk().syncMs(30_000);
         assertThat(write(1)).isEqualTo("OK");

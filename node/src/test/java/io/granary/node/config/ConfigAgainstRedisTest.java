@@ -56,7 +56,8 @@ class ConfigAgainstRedisTest {
      * data are in huge pages.
      */
     private static final String[] OF_OUR_OWN = {"--repl-diskless-load", "swapdb", "--active-defrag-ignore-bytes", "4mb",
-        "--active-defrag-threshold-lower", "3", "--active-defrag-threshold-upper", "5", "--disable-thp", "no"};
+        "--active-defrag-threshold-lower", "3", "--active-defrag-threshold-upper", "5", "--disable-thp", "no",
+        "--appendonly", "yes", "--appendfsync", "always"};
 
     @TempDir
     private Path folder;

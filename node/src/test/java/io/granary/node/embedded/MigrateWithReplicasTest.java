@@ -16,7 +16,7 @@ class MigrateWithReplicasTest {
     @Simulated
     void okMeansThatTheReplicaHasTheDeletion() throws IOException {
         try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
-                "--cluster-node-timeout", "2000"));
+                "--min-replicas-to-write", "1", "--cluster-node-timeout", "2000"));
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             String target = Integer.toString(other.node(0).port());
@@ -32,7 +32,7 @@ class MigrateWithReplicasTest {
 
     @Simulated
     void withoutAQuorumWaitCoversTheDeletion() throws IOException {
-        try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1));
+        try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, "--cluster-promise", "off"));
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             assertThat(client.ask("SET", "{b}", "v").text()).isEqualTo("OK");

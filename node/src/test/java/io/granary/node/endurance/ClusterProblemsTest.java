@@ -36,7 +36,7 @@ class ClusterProblemsTest {
 
     @BeforeEach
     void start() {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS);
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, "--cluster-shared", "");
         primary = cluster.p1;
         replica = cluster.newReplica("R1", primary);
         cluster.awaitCountedReplicas();
@@ -50,8 +50,14 @@ class ClusterProblemsTest {
         DurableCluster.requireNoLoggedFault();
     }
 
+    /** The primary then excludes no replica. */
+    private void requireTwoCopies() {
+        assertThat(primary.accepts("CONFIG", "SET", "min-replicas-to-write", "1", "min-replicas-max-lag", "600")).isTrue();
+    }
+
     @Simulated
     void aSilentReplicaIsNamedBeforeAnyWriteHasFailed() {
+        requireTwoCopies();
         cluster.isolate(replica);
         long cutMs = System.currentTimeMillis();
         Reported quorum = Reported.await(() -> Reported.by(primary.port()), ProblemCode.NO_QUORUM, NO_WRITES);
@@ -82,6 +88,7 @@ class ClusterProblemsTest {
 
     @Simulated
     void aFullDiskIsAProblemOfItsNodeAndOfThePrimaryThatWaitsForIt() {
+        requireTwoCopies();
         replica.disk().full(true);
         assertThat(write()).startsWith("UNCONFIRMED");
         assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_WRITES).nodes()).containsExactly(address(replica));

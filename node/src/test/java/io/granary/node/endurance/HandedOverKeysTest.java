@@ -254,7 +254,8 @@ class HandedOverKeysTest {
     }
 
     private void start(int replicasEach, String... directives) {
-        String[] logged = Stream.concat(Stream.of("--logfile", "log"), Stream.of(directives)).toArray(String[]::new);
+        String[] logged = Stream.concat(Stream.of("--logfile", "log", "--appendonly", "no"), Stream.of(directives))
+                .toArray(String[]::new);
         cluster = JvmCluster.start(ClusterPlan.of(3, replicasEach, logged));
         source = node(3300, 0);
         target = node(16000, 0);

@@ -30,9 +30,8 @@ class MissingNodesTest {
     private JvmNode r1;
 
     private void start(String... directives) {
-        cluster = new DurableCluster(NODE_TIMEOUT_MS, Stream.concat(
-                Stream.of("--repl-diskless-sync-delay", "0"), Stream.of(directives))
-                .toArray(String[]::new));
+        cluster = new DurableCluster(NODE_TIMEOUT_MS,
+                Stream.concat(Stream.of("--cluster-shared", ""), Stream.of(directives)).toArray(String[]::new));
         p1 = cluster.p1;
         r1 = cluster.newReplica("R1", p1);
         cluster.awaitCountedReplicas();

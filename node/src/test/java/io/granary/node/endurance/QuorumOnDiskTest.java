@@ -39,7 +39,7 @@ class QuorumOnDiskTest {
 
     @BeforeEach
     void start() {
-        cluster = JvmCluster.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always",
+        cluster = JvmCluster.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--cluster-shared", "",
                 "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
         primary = node(3300, 0);
         replica = node(3300, 1);
@@ -97,6 +97,7 @@ class QuorumOnDiskTest {
     @Simulated
     @Tag("system")
     void aReplicaWithAFullDiskConfirmsNoWrite() {
+        configure(primary, "min-replicas-to-write", "1");
         replica.disk().full(true);
         assertThat(client.cli("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
         assertThat(client.cli("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");

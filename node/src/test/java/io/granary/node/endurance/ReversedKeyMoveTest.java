@@ -41,7 +41,8 @@ class ReversedKeyMoveTest {
     }
 
     private void form(String promise) {
-        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, "--cluster-promise", promise, "--cluster-databases", "2");
+        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, "--cluster-promise", promise, "--cluster-databases", "2",
+                "--cluster-shared", "");
         p1 = cluster.p1;
         p2 = cluster.p2;
     }

@@ -113,6 +113,7 @@ final class SharedConnectionTest {
 
     @Simulated
     void aReplicaWithAFullDiskConfirmsNoWriteThatItLacksAfterAPowerFailure() {
+        assertThat(primary.accepts("CONFIG", "SET", "min-replicas-to-write", "1")).isTrue();
         Pause.ms(1000);
         replica.disk().full(true);
         cluster.await("writes are refused", () -> count("NOREPLICAS") > 0);

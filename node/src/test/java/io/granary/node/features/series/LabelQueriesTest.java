@@ -172,7 +172,7 @@ class LabelQueriesTest {
     @Tag("system")
     void aReplicaAnswersForAPrimaryThatRunsRedis() {
         try (LiveServer primary = LiveServer.Kind.REDIS.startOwningAllSlots("--repl-diskless-sync-delay", "0");
-                TestNode replica = TestNode.start("--cluster-enabled", "yes", "--cluster-promise", "off");
+                TestNode replica = TestNode.start("--cluster-enabled", "yes");
                 Connection redis = primary.connect();
                 Connection client = replica.connect()) {
             String id = ask(redis, "CLUSTER MYID").text();
