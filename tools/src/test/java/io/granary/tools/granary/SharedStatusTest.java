@@ -22,7 +22,7 @@ class SharedStatusTest extends EmbeddedStories {
     @Test
     @Tag("system")
     void statusNamesWhatDiffersUntilItIsTheSame() throws IOException {
-        cluster = EmbeddedCluster.start(3);
+        cluster = EmbeddedCluster.start(3, "--cluster-shared", "");
         String any = cluster.node(0).address();
         String third = cluster.node(2).address();
         for (int node = 0; node < 3; node++) {
