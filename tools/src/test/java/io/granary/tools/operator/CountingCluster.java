@@ -46,7 +46,7 @@ final class CountingCluster implements AutoCloseable {
         List<String> directives = new ArrayList<>(List.of("--cluster-promise", strong ? "on" : "off", "--enable-debug-command", "yes",
                 "--io-threads", Integer.toString(EVENT_LOOPS), "--cluster-require-full-coverage", plan.fullCoverage ? "yes" : "no"));
         directives.addAll(plan.persistence.directives());
-        site = new Site(folders, Setting.IN_MEMORY, plan.nodeTimeoutMs, words.size(), words.getFirst().length() - 1, directives,
+        site = new Site(folders, Setting.DEFAULT, plan.nodeTimeoutMs, words.size(), words.getFirst().length() - 1, directives,
                 String.join("", words));
         site.form();
         machines = new Machines(site);

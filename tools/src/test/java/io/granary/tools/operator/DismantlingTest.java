@@ -90,7 +90,7 @@ class DismantlingTest extends WithOperator {
 
     @Simulated
     void aPrimaryWithItsLeaseAcknowledgesNoFlushThatItsReplicaLacks() throws IOException {
-        try (Site site = formed(Setting.IN_MEMORY, 3, 1)) {
+        try (Site site = formed(Setting.NEVER_ALONE, 3, 1)) {
             SimulatedServer primary = site.shards().getFirst().getFirst();
             awaitQuorum(primary);
             site.pause(site.shards().getFirst().getLast());

@@ -54,7 +54,7 @@ class PlannedToleranceTest extends WithOperator {
         try (Site site = site(Setting.DEFAULT, 4, "abcabcab")) {
             Run created = run(0, site, "create", "--replicas 1");
             assertThat(created.out()).containsSubsequence(ANY_MACHINE, "naming the voters");
-            assertThat(created.err()).contains("does not enable the append-only file");
+            assertThat(created.out()).contains("Promise: linearizable; each write is on two machines, on disk");
             assertSurvivesMachineA(site);
         }
     }

@@ -79,7 +79,7 @@ class SurvivalAdviceTest extends WithOperator {
 
     @Simulated
     void aPrimaryMakesRoomForOneOfTheMachineWithTheMajority() throws IOException {
-        try (Site site = site(Setting.DEFAULT, "ab ab bc")) {
+        try (Site site = site(Setting.ASYNCHRONOUS, "ab ab bc")) {
             assertThat(follow(site)).hasSize(2).allMatch(line -> line.contains("machine a: it has 2 of the 3 primaries"));
         }
     }
