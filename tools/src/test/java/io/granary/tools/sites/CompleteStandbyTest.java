@@ -57,7 +57,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aRestartKeepsTheKeysThatTheActiveSiteHasRenewed() {
-        start(new Shape(1, 0), new Shape(1, 0));
+        start(new Shape(1, 0), new Shape(1, 0), "--appendonly", "no");
         pair();
         renewDuringCut();
 
@@ -106,7 +106,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void theStandbyKeepsWhatAnOlderSnapshotLacks() {
-        start(new Shape(1, 0), new Shape(1, 0));
+        start(new Shape(1, 0), new Shape(1, 0), "--appendonly", "no", "--cluster-promise", "off");
         Map<String, String> copy = returnFromOlderSnapshot();
         requireHeld(copy);
 
@@ -117,7 +117,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aQuorumExcusesNoLossOfConfirmedWrites() {
-        start(new Shape(1, 0), new Shape(1, 0), "--cluster-promise", "on");
+        start(new Shape(1, 0), new Shape(1, 0), "--appendonly", "no");
         requireHeld(returnFromOlderSnapshot());
 
         granary("following", us.address(), "--copy-again", "--yes");
@@ -127,7 +127,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void theStandbyKeepsWhatAFailoverLoses() {
-        start(new Shape(1, 1), new Shape(1, 0));
+        start(new Shape(1, 1), new Shape(1, 0), "--cluster-promise", "off");
         pair();
         SimulatedServer primary = eu.runner();
         SimulatedServer replica = eu.replicasOf(primary).getFirst();
@@ -144,7 +144,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void theNextRunnerKeepsTheChangesAfterTheStoredCheckpoint() {
-        start(new Shape(1, 0), new Shape(1, 1));
+        start(new Shape(1, 0), new Shape(1, 1), "--appendonly", "no", "--cluster-promise", "off");
         pair();
         // the runner stores at most one checkpoint a second
         Pause.ms(2000);
@@ -164,7 +164,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void theNextRunnerWaitsForAnOwnerThatMayHaveLaterChanges() {
-        start(new Shape(1, 0), new Shape(3, 1), "--cluster-require-full-coverage", "no");
+        start(new Shape(1, 0), new Shape(3, 1), "--cluster-require-full-coverage", "no", "--appendonly", "no", "--cluster-promise", "off");
         pair();
         SimulatedServer owner = us.owner(Slot.COUNT - 1);
         List<SimulatedServer> shard = List.of(owner, us.replicasOf(owner).getFirst());
@@ -191,7 +191,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aSnapshotThatLacksOnlyPingsNeedsNoOperator() {
-        start(new Shape(1, 0), new Shape(1, 0), "--repl-ping-replica-period", "1");
+        start(new Shape(1, 0), new Shape(1, 0), "--repl-ping-replica-period", "1", "--appendonly", "no", "--cluster-promise", "off");
         pair();
         writeOrders();
         assertThat(eu.ask("SAVE")).isEqualTo("OK");
@@ -210,7 +210,7 @@ class CompleteStandbyTest extends TwoSites {
 
     @Simulated
     void aWriteThatTheQuorumHasNotConfirmedNeedsNoOperator() {
-        start(new Shape(1, 1), new Shape(1, 0), "--cluster-promise", "on");
+        start(new Shape(1, 1), List.of("--min-replicas-to-write", "1"), new Shape(1, 0), List.of());
         pair();
         SimulatedServer primary = eu.runner();
         SimulatedServer replica = eu.replicasOf(primary).getFirst();

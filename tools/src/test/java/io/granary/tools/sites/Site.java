@@ -35,7 +35,7 @@ public final class Site {
 
     private static final int BUS_DISTANCE = 10_000;
     private static final List<String> USUAL = List.of("--cluster-enabled", "yes",
-            "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--cluster-shared", "users functions settings",
+            "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS),
             "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes");
 
     private final String name;

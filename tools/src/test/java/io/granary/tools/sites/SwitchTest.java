@@ -192,7 +192,7 @@ class SwitchTest extends TwoSites {
 
     @Simulated
     void aReplicaThatHasMissedTheSwitchAcceptsNoWriteWhenItIsElected() {
-        pair(new Shape(3, 1), new Shape(1, 0));
+        pair(new Shape(3, 1), new Shape(1, 0), "--cluster-promise", "off");
         SimulatedServer replica = electAbsentReplica(() -> {
             soon(() -> assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("waitedMs"));
             // otherwise the new site may tell it the epoch
@@ -203,7 +203,7 @@ class SwitchTest extends TwoSites {
 
     @Simulated
     void aReplicaThatHasMissedAnotherChangeAcceptsWritesWhenItHasIt() {
-        pair(new Shape(3, 1), new Shape(1, 0));
+        pair(new Shape(3, 1), new Shape(1, 0), "--cluster-promise", "off");
         SimulatedServer replica = electAbsentReplica(() -> {
             eu.ask(eu.servers().getFirst(), "ACL", "SETUSER", "missed");
             line.cut();

@@ -38,7 +38,7 @@ class UnequalSitesTest extends TwoSites {
     @Simulated
     void aSwitchNamesTheLacksFirstAndAStrongerStandbyIsNoProblem() {
         start(new Shape(1, 0), List.of("--appendonly", "yes", "--cluster-databases", "4", "--sentinel-port", "" + NodePorts.next()),
-                new Shape(1, 0), List.of());
+                new Shape(1, 0), List.of("--appendonly", "no"));
         granary("follow", eu.address(), us.address(), "--standby");
 
         assertThat(Run.withoutInput(1, "take-over", us.address()).err()).contains("nothing was changed; --yes accepts");
