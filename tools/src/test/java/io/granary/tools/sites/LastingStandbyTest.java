@@ -361,7 +361,7 @@ class LastingStandbyTest extends TwoSites {
 
     @Simulated
     void aPrimaryThatLoadsItsFilesHoldsNoLink() {
-        start(new Shape(1, 0), new Shape(1, 0), "--key-load-delay", "300000");
+        start(new Shape(1, 0), new Shape(1, 0), "--key-load-delay", "300000", "--appendonly", "no");
         pair();
         write();
         awaitEqual();

@@ -166,7 +166,7 @@ class LostSiteTest extends TwoSites {
 
     @Simulated
     void theSlotsOfAnOwnerThatHasLostChangesAreNamed() {
-        pair(new Shape(1, 0), new Shape(2, 0));
+        pair(new Shape(1, 0), new Shape(2, 0), "--appendonly", "no");
         SimulatedServer second = us.owner(16383);
         assertThat(us.ask(second, "SAVE")).isEqualTo("OK");
         write("sent");
