@@ -43,7 +43,7 @@ class UnequalSitesTest extends TwoSites {
 
         assertThat(Run.withoutInput(1, "take-over", us.address()).err()).contains("nothing was changed; --yes accepts");
         assertThat(granary("take-over", us.address()).out())
-                .containsSubsequence("lacks appendonly yes, cluster-databases 4, sentinel-port,", "has taken over");
+                .containsSubsequence("lacks appendonly yes, appendfsync always, cluster-databases 4, sentinel-port,", "has taken over");
         Pause.ms(NOTICED_MS);
         assertThat(eu.ask("PROBLEMS") + us.ask("PROBLEMS")).doesNotContain(CODE);
         assertThat(granary("take-over", eu.address()).out()).doesNotContain("lacks");
