@@ -327,7 +327,9 @@ class HiddenTakeOverTest {
 
     /** A cluster with a complete copy, whose runner has lost the connection to its replica. */
     private EmbeddedCluster follow(SourceNode source, int shards) {
-        machines = JvmCluster.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
+        // with strong consistency, this replica could not be elected
+        machines = JvmCluster.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000",
+                "--cluster-promise", "off"));
         EmbeddedCluster cluster = machines.embedded();
         source.ask("SET", "key", "value");
         source.followWith(cluster);
