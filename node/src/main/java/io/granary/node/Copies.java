@@ -52,7 +52,7 @@ record Copies(
         }
         Replicas replicas = new Replicas(
                 storage.history(), persistence.snapshots(), storage.spools(), keyspace, condition, ids, clock, timer, log, node::allocator,
-                configuration, new Replicas.Quorum(peers::view, node::gate));
+                configuration, new Replicas.Quorum(peers::view, node::gate), appendOnlyFile::syncsEachWrite);
         PlannedFailover failover = new PlannedFailover(
                 replicas, replication, condition, storage.pauseBarrier(), peers.changes(), clock, log);
         Copies copies = new Copies(persistence, appendOnlyFile, obsoleteFiles, replication, replicas, failover);

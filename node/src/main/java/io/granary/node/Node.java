@@ -32,6 +32,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.pubsub.KeyspaceNotifications;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.StoredPromotion;
 import io.granary.node.standalone.PassedClients;
 import io.granary.node.standalone.StandaloneCommands;
 import io.granary.node.standalone.StandaloneEntrance;
@@ -87,6 +88,7 @@ public final class Node implements Server {
     private final ClusterReplication clusterReplication;
     private final EventLoops loops;
     private final NodeFiles files;
+    private final StoredPromotion promotion;
     private final ShutdownSequence ending;
     private final NodeProblems problems;
     private final Observability observability;
@@ -133,6 +135,7 @@ public final class Node implements Server {
                 server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(),
                 configuration));
         connectCluster(standalone, blocked, entrances, passed);
+        promotion = new StoredPromotion(base.surroundings().disk(), base.configuration(), copies.replication(), base.log());
         files = new NodeFiles(parts, dispatchers, loops);
         listener = new ClientListener(
                 loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration, surroundings.memory());
@@ -350,16 +353,22 @@ public final class Node implements Server {
         }
         condition.restrictions().set(Restriction.LOADING, files.delayClients() || peers.agreement().isCatchingUp());
         base.tls().start();
-        followAsConfigured();
         if (base.clustered()) {
             cluster.lock();
             // the first heartbeat reports the offset of the files
             files.choose();
+        } else {
+            promotion.followAsConfigured();
         }
         cluster.start(clusterReplication);
         listener.start();
         // a server that was started twice reports its port, as Redis does
         files.choose();
+        if (!base.clustered()) {
+            promotion.start();
+            tasks.every(StoredPromotion.PERIOD_MS, "the stored promotion", promotion::tick);
+            copies.persistence().setAsideFiles().find();
+        }
         metricsPort.start();
         housekeeping.start();
         tasks.startLoading();
@@ -370,6 +379,7 @@ public final class Node implements Server {
             return true;
         });
         storage.memoryGuard().afterLoad();
+        copies.replication().filesLoaded();
         clusterReplication.loaded();
         copies.replicas().quorum().update();
         if (base.clustered()) {
@@ -398,14 +408,6 @@ public final class Node implements Server {
         return copies.appendOnlyFile().makeDurable(offset);
     }
 
-    private void followAsConfigured() {
-        String primary = base.configuration().text("replicaof").value();
-        if (!base.clustered() && !primary.isEmpty()) {
-            int space = primary.lastIndexOf(' ');
-            copies.replication().follow(primary.substring(0, space), Integer.parseInt(primary.substring(space + 1)));
-        }
-    }
-
     @Override
     public boolean conclude(Shutdown.Wish wish) {
         return ending.prepare(wish);
@@ -427,6 +429,7 @@ public final class Node implements Server {
         peers.cluster().close();
         moves.migrations().close();
         features.forEach(NodeFeature::close);
+        promotion.close();
         copies.replication().close();
         loops.settle();
         clients.registry().all().forEach(ClientSession::close);

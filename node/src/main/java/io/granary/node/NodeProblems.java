@@ -57,6 +57,7 @@ final class NodeProblems {
                 node.peers().agreement()::report, node.peers().agreement().promise()));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         sources.add(files.problems());
+        sources.add(copies.persistence().setAsideFiles());
         sources.add(copies.replication().room());
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());

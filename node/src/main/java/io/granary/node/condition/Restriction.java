@@ -62,6 +62,8 @@ public enum Restriction {
     LOADING(NODE, Scope.NOT_WHILE_LOADING, REFUSE, REFUSE, Errors.LOADING),
     /** The node loads new data while it still serves the old data. */
     ASYNC_LOADING(NODE, Scope.NOT_WHILE_ASYNC_LOADING, REFUSE, REFUSE, Errors.LOADING),
+    /** This new replica has no keys before its first sync, so each answer about them could be wrong. Only without cluster mode. */
+    UNSYNCED(NODE, Scope.DATA, REFUSE, MOVE, Errors.UNSYNCED),
     /** The node has just joined its cluster, and does not know the users, functions and settings yet. */
     JOINING(NODE, Scope.NOT_WHILE_JOINING, REFUSE, REFUSE, Errors.LOADING),
     /** The client is a replica. It gets no reply, and no other node would learn of its change. */

@@ -18,6 +18,8 @@ public enum Scope {
     MAY_REPLICATE,
     /** All but AUTH and the requests of replicas. An operator has to log in before PROBLEMS can report the pause. */
     PAUSABLE,
+    /** Reads and writes of keys. Health checks with PING still succeed. */
+    DATA,
     DATA_OF_REPLICAS,
     NOT_WHILE_STALE,
     NOT_WHILE_LOADING,
@@ -29,7 +31,7 @@ public enum Scope {
     /** CLUSTER is allowed, because tools continue to form the cluster after CLUSTER MEET. */
     NOT_WHILE_JOINING;
 
-    private static final long DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
+    private static final long DATA_FLAGS = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
     private static final Set<String> CHOOSING_PRIMARY = Set.of("replicaof", "slaveof", "cluster|replicate");
 
     /**
@@ -41,7 +43,7 @@ public enum Scope {
     public boolean includes(ClientSession session, Command<?> command, long anyFlags, long allFlags) {
         boolean write = has(anyFlags, CommandFlag.WRITE);
         boolean mayReplicate = write || has(anyFlags, CommandFlag.MAY_REPLICATE);
-        boolean data = (anyFlags & DATA) != 0;
+        boolean data = (anyFlags & DATA_FLAGS) != 0;
         return switch (this) {
             case ALL -> true;
             case WRITES -> write;
@@ -49,6 +51,7 @@ public enum Scope {
             case CONFIRMED_WRITES -> write || (session.standalone() && mayReplicate && !has(anyFlags, CommandFlag.PUBSUB));
             case MAY_REPLICATE -> mayReplicate;
             case PAUSABLE -> session.follower() == null && !command.name().equals("AUTH");
+            case DATA -> data;
             case DATA_OF_REPLICAS -> session.follower() != null && (data || mayReplicate);
             case NOT_WHILE_STALE -> data || !has(allFlags, CommandFlag.STALE);
             case NOT_WHILE_LOADING -> data || !has(allFlags, CommandFlag.LOADING);

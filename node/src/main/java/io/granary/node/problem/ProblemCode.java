@@ -96,6 +96,9 @@ public enum ProblemCode {
     /** An operator has replaced a data file, and other data count. */
     FILE_UNUSED("To make it count, stop the replicas of the shard and then its primary, delete their data files, give the primary the copy "
             + "under its first name, and start them. Otherwise delete the copy"),
+    /** A replica without cluster mode has saved its data before a full sync from a primary that may have lost writes. */
+    DATA_SET_ASIDE("If the primary lacks keys, start a separate server from a copy of the file, and copy them from there. "
+            + "Then delete the file"),
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
     /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */

@@ -9,6 +9,7 @@ import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
+import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.keyspace.HeldLongException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -21,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -411,6 +413,13 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
                 channel().config().setAutoRead(true);
             }
         });
+    }
+
+    @Override
+    public void prepare(@Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException {
+        if (owner.current(this)) {
+            replication.protectLastCopy(Objects.requireNonNull(place), point, stop);
+        }
     }
 
     @Override

@@ -72,6 +72,10 @@ final class PrimarySettings {
                 node.isEmpty() ? 1 : databases.intValue(), keepsData, committedOffset, codecs.replication());
     }
 
+    boolean clustered() {
+        return configuration.flag("cluster-enabled").value();
+    }
+
     String nodeId() {
         return nodeId.get();
     }
@@ -127,7 +131,7 @@ final class PrimarySettings {
      * in a cluster.
      */
     void follows(ReplicationState state) {
-        if (!configuration.flag("cluster-enabled").value()) {
+        if (!clustered()) {
             configuration.note("replicaof", state.isReplica() ? state.host() + ' ' + state.port() : "");
         }
     }

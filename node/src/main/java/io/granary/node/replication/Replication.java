@@ -20,6 +20,7 @@ import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -55,6 +56,7 @@ public final class Replication implements AutoCloseable {
     private final PrimaryConnector connector;
     private final SnapshotIntake intake;
     private final SyncCapacity room;
+    private final LastCopy lastCopy;
     private final HistoryIds ids;
     private final Clock clock;
     private final NodeLog log;
@@ -80,6 +82,9 @@ public final class Replication implements AutoCloseable {
     private volatile @Nullable HandOver handOver;
     private volatile boolean newcomerOnDisk;
     private volatile boolean ending;
+    /** Whether this replica has had no keys of its own, and has not got those of its primary yet. Only without cluster mode. */
+    @GuardedBy("this")
+    private boolean awaitsFirstSync;
     private volatile InSyncState inSync = InSyncState.NONE;
     private final PrimaryContact contact;
 
@@ -99,6 +104,7 @@ public final class Replication implements AutoCloseable {
         dataset = new Dataset(keyspace, history, condition, files, ids, clock, log);
         settings = new PrimarySettings(configuration);
         room = new SyncCapacity(keyspace, condition, persistence.loading(), settings, faults.threads());
+        lastCopy = new LastCopy(keyspace, history, persistence.setAsideFiles());
         intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, room, log);
         settings.onChange(this::refresh);
         settings.onNewCredentials(this::retry);
@@ -341,6 +347,13 @@ public final class Replication implements AutoCloseable {
         }
     }
 
+    /** The node has loaded its own files. A replica serves their keys before its first sync. */
+    public void filesLoaded() {
+        if (keyspace.size() > 0) {
+            hasData();
+        }
+    }
+
     /** Deletes the data that this replica has loaded from its files, so that it needs a full sync. */
     public void discardOwnData() {
         dataset.lose();
@@ -388,11 +401,25 @@ public final class Replication implements AutoCloseable {
     // ---- roles ----
 
     /**
-     * Makes this node a replica of another node, or changes its primary. Waits for running commands. The calling thread must hold
-     * the locks of all slots or none.
+     * Makes this node a replica of another node, or changes its primary, because an operator asks for that. The next sync may replace any
+     * data. Waits for running commands. The calling thread must hold the locks of all slots or none.
      */
     public void follow(String host, int port) {
         follow(host, port, null, null);
+    }
+
+    /** As {@link #follow(String, int)} at the start, but the replica keeps writes that the other node lacks: see {@link LastCopy}. */
+    void followAsConfigured(String host, int port) {
+        follow(host, port);
+        lastCopy.guard();
+    }
+
+    /** An operator has asked for the present primary again. This discards the data only if they keep the replica from its sync. */
+    public void followAgain() {
+        if (lastCopy.blocksSync()) {
+            lastCopy.release();
+            retry();
+        }
     }
 
     /** As {@link #follow(String, int)}, but accepts only the node with this ID, and no other node at the same address. */
@@ -434,6 +461,8 @@ public final class Replication implements AutoCloseable {
             contact.begin(ids.randomName());
         }
         handOver = told;
+        lastCopy.release();
+        awaitsFirstSync |= demoted && told == null && !settings.clustered() && keyspace.size() == 0;
         ReplicationClient next = new ReplicationClient(
                 this, dataset, host, port, nodeId, told != null, contact.session(), connector, executor, settings, log);
         following = next;
@@ -502,6 +531,7 @@ public final class Replication implements AutoCloseable {
                 turnAway();
                 following = null;
                 handOver = null;
+                awaitsFirstSync = false;
                 state = ReplicationState.LEADING;
                 settings.follows(state);
                 dataset.promoted(epoch);
@@ -553,6 +583,12 @@ public final class Replication implements AutoCloseable {
     private synchronized void refresh() {
         condition.restrictions().set(Restriction.READ_ONLY, isReplica() && settings.readOnly());
         condition.restrictions().set(Restriction.STALE, isReplica() && !state.connected() && !settings.servesStale());
+        condition.restrictions().set(Restriction.UNSYNCED, awaitsFirstSync);
+    }
+
+    private synchronized void hasData() {
+        awaitsFirstSync = false;
+        refresh();
     }
 
     private void noteDown() {
@@ -575,6 +611,8 @@ public final class Replication implements AutoCloseable {
         state = state.at(phase);
         if (phase == LinkPhase.CONNECTED) {
             contact.up();
+            lastCopy.guard();
+            awaitsFirstSync = false;
         }
         refresh();
         if (phase == LinkPhase.SYNC || phase == LinkPhase.CONNECTED) {
@@ -590,6 +628,17 @@ public final class Replication implements AutoCloseable {
     synchronized void loaded(ReplicationClient by, long silentMs) {
         if (isOfThisSession(by)) {
             contact.loaded(silentMs);
+            hasData();
+        }
+        if (following == by) {
+            lastCopy.guard();
+        }
+    }
+
+    /** As {@link LastCopy#protect}. */
+    void protectLastCopy(Handshake.Step.FullSync sync, @Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException {
+        if (!settings.clustered()) {
+            lastCopy.protect(sync, point, stop);
         }
     }
 

@@ -82,9 +82,17 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
 
     /** Whether this history has all of history {@code other} before {@code next}, also if only a snapshot has named that ID. */
     public boolean includes(String other, long next) {
-        String named = other + "=";
-        return continues(other, next) || Stream.of(inherited.split(",")).filter(each -> each.startsWith(named))
-                .anyMatch(each -> next <= Long.parseLong(each.substring(named.length())));
+        return continues(other, next) || inheritedIds().anyMatch(each -> each.id().equals(other) && next <= each.end());
+    }
+
+    private Stream<Former> inheritedIds() {
+        return Stream.of(inherited.split(",")).filter(each -> !each.isEmpty()).map(each -> each.split("="))
+                .map(pair -> new Former(pair[0], Long.parseLong(pair[1])));
+    }
+
+    /** The current ID up to an offset and the {@link #ancestors}, latest first. */
+    List<Former> lineage(long offset) {
+        return Stream.concat(Stream.concat(Stream.of(new Former(id, offset + 1)), former.stream()), inheritedIds()).toList();
     }
 
     /** The IDs that this history has had after a former one, latest first; empty if it does not know that ID as a former one. */

@@ -253,7 +253,9 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     /** Gives the history a new ID and drops the old one, so that no replica can continue from it. */
     public void renameAlone(String newId) {
-        name(ReplicationIds.of(newId));
+        // a replica without cluster mode has to recognize the history of its primary at the next full sync: see LastCopy
+        boolean remembers = !clustered && !active && hasHistory();
+        name(ReplicationIds.of(newId).inheriting(remembers ? ids.renamed(newId, offset).ancestors() : ""));
     }
 
     /** Continues the history as a primary, under a new ID. Replicas of the old one may continue here. */

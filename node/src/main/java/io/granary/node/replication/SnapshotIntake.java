@@ -14,6 +14,7 @@ import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.snapshot.StoppableChannel;
+import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.codec.Codec;
 import io.granary.persistence.codec.PlainChannel;
 import io.granary.persistence.rdb.RdbReader;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the snapshot of a full sync, in the way that {@code repl-diskless-load} demands.
@@ -69,6 +71,9 @@ final class SnapshotIntake {
 
     /** Decides whether the snapshot is still needed. Called by the loading thread. */
     interface Receiver {
+
+        /** A complete snapshot of this history is about to replace the old data. An exception prevents that. May wait for the disk. */
+        void prepare(@Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException;
 
         /** The file is checked and may replace the old data. Returns whether it did. */
         boolean claim(ReceivedFile file, ReceivedFile.Content content);
@@ -118,6 +123,7 @@ final class SnapshotIntake {
     private boolean take(BytePipe pipe, PlainChannel plain, AnnouncedRdb source, long length, Receiver receiver) throws IOException {
         Use swap = (data, rdb) -> {
             requireEnd(pipe, plain);
+            receiver.prepare(rdb.replication(), () -> closed || pipe.hasFailed());
             return receiver.loaded(data, rdb);
         };
         // without old data, a file would save no memory
@@ -203,12 +209,14 @@ final class SnapshotIntake {
             requireEnd(pipe, plain);
             ReceivedFile.Content content = file.check(keyspace.numbers()::hasInFile, stop);
             try (ReadableByteChannel stored = file.open(); PlainChannel source = PlainChannel.ofRdb(stored, file.length())) {
-                if (Math.max(content.leastBytes(), file.plainLength()) < settings.unnoticedBytes()) {
-                    return load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded);
+                boolean small = Math.max(content.leastBytes(), file.plainLength()) < settings.unnoticedBytes();
+                if (!small) {
+                    // a node without data risks nothing with the low estimate
+                    room.requireFitsAlone(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
                 }
-                // a node without data risks nothing with the low estimate
-                room.requireFitsAlone(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
-                return replaceBy(file, content, source, receiver);
+                receiver.prepare(content.point(), () -> closed || pipe.hasFailed());
+                return small ? load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded)
+                        : replaceBy(file, content, source, receiver);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.granary.node.scripting;
 
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ScriptExecution;
 import io.granary.slots.command.Command;
@@ -81,6 +82,9 @@ final class ScriptAdmission {
     void requireCommand(Command<NodeCall> command, ScriptFlags flags, boolean readOnly, boolean wrote, int server) {
         if (condition.stale() && !command.is(CommandFlag.STALE)) {
             throw STALE_COMMAND;
+        }
+        if (condition.restrictions().state().isActive(Restriction.UNSYNCED) && command.is(CommandFlag.READONLY)) {
+            throw Errors.UNSYNCED;
         }
         if (readOnly && (command.flagBits() & WRITES) != 0) {
             throw READ_ONLY_SCRIPT;

@@ -15,6 +15,7 @@ public final class Persistence implements AutoCloseable {
     private final Saves saves;
     private final Loading loading;
     private final DataLock lock;
+    private final SetAsideFiles setAsideFiles;
 
     /**
      * @param changes the number of changes since the start
@@ -32,6 +33,7 @@ public final class Persistence implements AutoCloseable {
         saves = new Saves(snapshots, disk, budget, complete, own, lock, services.clock(), log, configuration, changes, position);
         services.keyspace().onFlush(saves::flushed);
         loading = new Loading(services, disk, complete, own, log, configuration);
+        setAsideFiles = new SetAsideFiles(snapshots, budget, saves, disk, services.clock(), log, configuration);
     }
 
     public Snapshots snapshots() {
@@ -48,6 +50,10 @@ public final class Persistence implements AutoCloseable {
 
     public Loading loading() {
         return loading;
+    }
+
+    public SetAsideFiles setAsideFiles() {
+        return setAsideFiles;
     }
 
     /** Cancels the running snapshot. All snapshot threads have ended when this method returns. */

@@ -41,7 +41,8 @@ class RestrictionsTest {
     @CsvSource({
         "NO_QUORUM, -NOREPLICAS, $-1", "SAVE_FAILED, -MISCONF, $-1", "FEW_REPLICAS, -NOREPLICAS, $-1", "READ_ONLY, -READONLY, $-1",
         "STALE, -MASTERDOWN, -MASTERDOWN", "EMPTIED, -MASTERDOWN, -MASTERDOWN", "LOADING, -LOADING, -LOADING",
-        "ABSENT_REPLICAS, -NOREPLICAS, $-1", "ASYNC_LOADING, +OK, $-1", "JOINING, -LOADING, -LOADING"})
+        "ABSENT_REPLICAS, -NOREPLICAS, $-1", "ASYNC_LOADING, +OK, $-1", "UNSYNCED, -MASTERDOWN, -MASTERDOWN",
+        "JOINING, -LOADING, -LOADING"})
     void aStateRefusesItsRequestsUntilItEnds(Restriction state, String toWrite, String toRead) {
         restrictions.set(state, true);
         assertThat(client.send("SET a 1\r\n")).startsWith(toWrite);

@@ -234,6 +234,7 @@ class BadPrimariesTest {
                     dialogue.say(FULL + "$" + rdb.length + "\r\n").say(rdb).say(stream).listen();
                 })) {
             node.follow(primary.port());
+            node.awaitLink();
             await().until(() -> node.data().containsKey("0 good"));
             primary.script(dialogue -> {
                 dialogue.untilPsync();

@@ -145,7 +145,7 @@ class CompressedSnapshotsTest {
                 })) {
             replica.follow(primary.port());
             await().untilAsserted(() -> assertThat(replica.log()).contains("its content is compressed again"));
-            assertThat(replica.text("DBSIZE")).isEqualTo("0");
+            assertThat(replica.info("keyspace")).isEmpty();
         }
     }
 

@@ -40,6 +40,8 @@ class ReplicaReadsStreamsTest {
                 Connection reader = Connection.raw(replica.port())) {
             primary.ask("XADD", "s", "1-1", "field", "value");
             primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", "3600");
+            // an empty replica would refuse the reader
+            replica.ask("SET", "old", "value");
             replica.follow(primary.port());
             reader.request("XREAD", "BLOCK", "0", "STREAMS", "s", "0");
             await().until(() -> replica.info("clients").get("blocked_clients").equals("1"));

@@ -220,7 +220,7 @@ class SnapshotIntakeTest {
             node.follow(primary.port());
             do {
                 assertThat(node.text("PING")).isEqualTo("PONG");
-                assertThat(node.text("EXISTS", "old")).matches("[01]");
+                assertThat(node.text("EXISTS", "old")).matches(hasOldData ? "[01]" : "0|MASTERDOWN .* first sync\\.");
                 assertLoading(node, "0", "0");
             } while (!node.text("EXISTS", "new7").equals("1"));
             awaitNewData(node);

@@ -37,6 +37,7 @@ public final class Errors {
             new CommandException("LOADING Redis is loading the dataset in memory");
     public static final CommandException MASTER_DOWN = new CommandException(
             "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
+    public static final CommandException UNSYNCED = new CommandException("MASTERDOWN This replica has not completed its first sync.");
     public static final CommandException UNSAVED = new CommandException(
             "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that may"
                     + " modify the data set are disabled, because this instance is configured to report errors during writes if"

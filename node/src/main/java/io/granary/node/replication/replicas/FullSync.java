@@ -67,7 +67,7 @@ abstract class FullSync implements ChunkSink {
             places.add(log.reader(offset));
         }
         cut = new RdbOrigin.ReplicationPoint(log.ids().id(), offset, Math.max(0, log.databaseInFile()), log.ids().ancestors(),
-                log.committedOffset());
+                replicas.committedOffsetInSnapshot());
         replicas.syncBegins();
         return cut;
     }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,8 @@ public final class Replicas {
     private final GoodReplicas good;
     private final WriteQuorumGate quorum;
     private final Backlog backlog;
+    /** Null in a cluster, where the write quorum commits. */
+    private final @Nullable LocalCommits localCommits;
     private final AwaitedReplica awaited;
     private final PartialSyncs partialSyncs;
     private final FullSyncs fullSyncs;
@@ -68,7 +71,8 @@ public final class Replicas {
 
     public Replicas(
             ReplicationLog history, Snapshots snapshots, Spools spools, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
-            Clock clock, Timer timer, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts) {
+            Clock clock, Timer timer, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts,
+            BooleanSupplier syncsEachWrite) {
         this.history = history;
         this.spools = spools;
         this.condition = condition;
@@ -86,6 +90,8 @@ public final class Replicas {
         quorum = new WriteQuorumGate(
                 parts.view(), links::replicas, requests, new AckBatcher(requests, this::sendRound, this::wake, clock, timer),
                 history, condition, parts.gate(), good, clock, log, configuration);
+        localCommits = configuration.flag("cluster-enabled").value() ? null : new LocalCommits(
+                history, links, new CommitNotices(history, requests, clock), parts.gate(), syncsEachWrite);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
@@ -118,6 +124,10 @@ public final class Replicas {
 
     Backlog backlog() {
         return backlog;
+    }
+
+    long committedOffsetInSnapshot() {
+        return localCommits == null ? history.committedOffset() : localCommits.offsetInSnapshot();
     }
 
     NodeLog log() {
@@ -368,6 +378,9 @@ public final class Replicas {
         }
         upkeep.tick();
         awaited.tick(condition.budget());
+        if (localCommits != null) {
+            localCommits.tick();
+        }
         quorum.update();
     }
 

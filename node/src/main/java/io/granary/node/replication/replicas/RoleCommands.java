@@ -81,6 +81,7 @@ public final class RoleCommands {
         int port = port(call, 2);
         ReplicationState state = replication.state();
         if (state.follows(host, port)) {
+            replication.followAgain();
             log.notice("REPLICAOF would result into synchronization with the master we are already connected with."
                     + " No operation performed.");
             call.reply().status("OK Already connected to specified master");
