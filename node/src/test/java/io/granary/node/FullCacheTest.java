@@ -85,7 +85,7 @@ class FullCacheTest {
 
     /** Stores the large value under a full cache, in which it is the oldest key. */
     private void fillAboveLargeValue() throws IOException {
-        start("--maxmemory-policy", "volatile-ttl");
+        start("--maxmemory-policy", "volatile-ttl", "--appendonly", "no");
         client.ask("SET", "large", LARGE);
         for (int i = 0; i < 1800; i++) {
             client.ask("SET", "key" + i, VALUE, "EX", "9999");

@@ -30,7 +30,8 @@ class MemoryLimitTest {
 
     private static TestNode node(String maxmemory, String... more) {
         return TestNode.start(Stream.concat(Stream.of("--memory-limit", "16mb", "--maxmemory", maxmemory,
-                "--maxmemory-policy", "allkeys-lru", "--repl-diskless-sync-delay", "0"), Stream.of(more)).toArray(String[]::new));
+                "--maxmemory-policy", "allkeys-lru", "--repl-diskless-sync-delay", "0", "--appendonly", "no"), Stream.of(more))
+                .toArray(String[]::new));
     }
 
     /** The folder of a {@link TestNode} may be on a tmpfs, where a file saves no memory. */

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.cluster.Cluster;
+import io.granary.node.config.Promise;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
@@ -41,8 +42,9 @@ final class SharedNodes {
 
     private static final int KNOWN_VERSIONS_MAX = 1000;
 
-    /** The version of a cluster without changed users, libraries and settings. */
-    private static final String UNCHANGED = SharedDocument.EMPTY.ofCluster().version();
+    /** The versions of a cluster that has only the defaults, before and after it has stored its promise. */
+    private static final Set<String> UNCHANGED = Set.of(SharedDocument.EMPTY.ofCluster().version(),
+            SharedDocument.EMPTY.ofCluster().with(List.of(SharedPromise.offerOf(Promise.ON))).version());
 
     private final Sharing sharing;
     private final Cluster cluster;
@@ -281,6 +283,6 @@ final class SharedNodes {
 
     /** Clients of a new node need not wait for the document of a cluster if it says nothing. */
     private static String content(String version) {
-        return version.equals(UNCHANGED) ? SharedDocument.EMPTY.version() : version;
+        return UNCHANGED.contains(version) ? SharedDocument.EMPTY.version() : version;
     }
 }

@@ -130,17 +130,16 @@ public final class SharedPromise implements ProblemSource {
         if (chosen != null && chosen != Promise.OFF) {
             // a primary that gets a quorum acknowledges no write before its replica is in sync
             if (ownsSlots || inSync.getAsBoolean()) {
-                offer(chosen);
+                sharing.state().offer(offerOf(chosen));
             }
         } else if (ownsSlots && storedIn(document).isEmpty()
                 && (chosen == null ? applied.isLinearizable() && sharing.defaultPromise().mayBeStored(now) : applied == Promise.OFF)) {
-            offer(applied);
+            sharing.state().offer(offerOf(applied));
         }
     }
 
-    private void offer(Promise promise) {
-        sharing.state().offer(
-                new SharedEntry(SharedKind.PROMISE.word(), NAME, new Stamp(OFFER_TIME_MS, promise.ordinal()), List.of(promise.word())));
+    static SharedEntry offerOf(Promise promise) {
+        return new SharedEntry(SharedKind.PROMISE.word(), NAME, new Stamp(OFFER_TIME_MS, promise.ordinal()), List.of(promise.word()));
     }
 
     /** Puts the promise of the document in force, for the present role of this node. */

@@ -306,11 +306,9 @@ class ClusterProblemsTest {
         return Reported.await(() -> Reported.by(node.port()), code, effect);
     }
 
-    /** Two of the shards have no replica, and say so. */
     private void awaitNoProblem() {
         Awaitility.await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port()))
-                        .as("%s", node).allMatch(each -> each.code().equals(ProblemCode.ONE_COPY.label()) && each.nodes().isEmpty())));
+                .untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port())).as("%s", node).isEmpty()));
     }
 
     private static String address(JvmNode node) {

@@ -335,9 +335,13 @@ class ReversedKeyMoveTest {
         tell(p2, LEFT, "SETSLOT", NUMBER, "STABLE");
         assertThat(r2.accepts("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")).isTrue();
         assertThat(p2.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
-        addSlot(p2);
-        Pause.ms(300);
-        p2.kill(false);
+        try (Connection tool = Connection.raw(p2.port())) {
+            // the reply would wait until R2 is excluded
+            tool.send("MULTI\r\nCLUSTER DELSLOTS " + NUMBER + "\r\nCLUSTER ADDSLOTS " + NUMBER + "\r\nCLUSTER BUMPEPOCH\r\nEXEC\r\n");
+            Pause.ms(300);
+            assertThat(p2.view().owner(SLOT).id()).isEqualTo(p2.id());
+            p2.kill(false);
+        }
         cluster.await("R2 is elected", () -> r2.view().myself().isPrimary());
         cluster.await("R2 routes requests", () -> r2.ask("EXISTS", LEFT).matches("0|(ASK|MOVED) .*"));
         assertNotHidden(LEFT);

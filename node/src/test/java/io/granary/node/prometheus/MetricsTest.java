@@ -199,9 +199,7 @@ class MetricsTest {
             assertThat(page.value("redis_cluster_messages_sent_total")).isPositive();
             assertThat(page.value("granary_write_lease_held")).isEqualTo(1);
             assertThat(page.value("granary_write_lease_remaining_seconds")).isPositive();
-            assertThat(page.value(
-                    "granary_promise_info{promise=\"off\",write_quorum=\"no\",linearizable_reads=\"0\",replica_exclusion=\"0\"}"))
-                    .isEqualTo(1);
+            assertThat(page.value("granary_promise_info{promise=\"on\",write_quorum=\"majority\"}")).isEqualTo(1);
             assertThat(page.value("granary_slot_exports_running")).isZero();
             assertThat(page.value("granary_slot_imports_running")).isZero();
             assertThat(page.value("redis_connected_slaves")).isEqualTo(1);

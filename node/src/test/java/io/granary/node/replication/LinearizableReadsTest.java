@@ -35,12 +35,13 @@ class LinearizableReadsTest {
 
     @BeforeEach
     void start() {
-        cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
-                "--min-replicas-to-write", "1", "--min-replicas-max-lag", "600", "--cluster-node-timeout", "2000"));
+        cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, "--cluster-shared", "", "--cluster-node-timeout", "2000"));
         primary = cluster.node(0);
         other = cluster.node(1);
         replica = cluster.node(3);
         await().until(() -> ask(primary, "INFO", "replication").contains("write_quorum_replicas:1"));
+        // the primary cannot exclude its replica
+        assertThat(ask(primary, "CONFIG", "SET", "min-replicas-to-write", "1", "min-replicas-max-lag", "600")).isEqualTo("OK");
     }
 
     @AfterEach

@@ -164,7 +164,7 @@ class SharedMembersTest {
 
     @Test
     void nothingIsOverwrittenWhenTheDirectiveIsTurnedOn() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-shared", "")) {
             EmbeddedNode one = cluster.node(0);
             EmbeddedNode other = cluster.node(1);
             on(one, client -> client.aclSetUser("alice", "on", ">one"));

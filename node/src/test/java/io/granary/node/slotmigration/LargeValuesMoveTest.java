@@ -34,7 +34,7 @@ class LargeValuesMoveTest {
 
         final EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1, "--enable-debug-command", "yes",
                 "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16kb", "--auto-aof-rewrite-percentage", "0",
-                "--appendonly", "yes");
+                "--appendonly", "yes", "--cluster-shared", "");
         final EmbeddedNode replicaNode = cluster.node(3);
         final Connection source = Connection.to(cluster.node(0).port());
         final Connection replica = Connection.to(replicaNode.port());

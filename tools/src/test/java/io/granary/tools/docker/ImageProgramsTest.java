@@ -140,7 +140,7 @@ class ImageProgramsTest {
             kill(old);
         }
         assertThat(volume.resolve(".appendonly")).exists();
-        Process upgraded = startContainer("cd data && exec entrypoint" + options);
+        Process upgraded = startContainer("cd data && exec entrypoint" + options + " --save ''");
         try {
             awaitHealth(port, HEALTHY);
             assertThat(run(cli + "get key")).isEqualTo("appended");

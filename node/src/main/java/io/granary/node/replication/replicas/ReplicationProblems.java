@@ -144,14 +144,13 @@ public final class ReplicationProblems implements ProblemSource {
 
     /** A shard without any replica is assumed to be intentional. */
     private static void oneCopy(ProblemReport report, ClusterView view) {
-        if (view.ownedBy(view.myself()).isEmpty()) {
+        List<String> uncounted = view.replicasOf(view.myself().id()).stream().map(NodeView::address).toList();
+        if (uncounted.isEmpty() || view.ownedBy(view.myself()).isEmpty()) {
             return;
         }
-        List<String> uncounted = view.replicasOf(view.myself().id()).stream().map(NodeView::address).toList();
-        String reason = uncounted.isEmpty() ? "it has no replica"
-                : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for the write quorum";
-        report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, uncounted.isEmpty() ? Effect.NONE : Effect.AT_RISK,
-                "has the only copy of new writes, because " + reason).with(uncounted));
+        report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, Effect.AT_RISK, "has the only copy of new writes, because "
+                + String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for the write quorum")
+                .with(uncounted));
     }
 
     /** A linearizable read needs the last change of its slot on the disk and at the replicas. */
