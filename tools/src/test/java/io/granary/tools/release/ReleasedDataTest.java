@@ -6,15 +6,19 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmServer;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
+import io.granary.tools.trial.Program;
 import io.granary.tools.trial.SimulatedMachine;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -27,8 +31,11 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files of releases open, and no key, value or expiry is missing. */
+/** Files of releases open with the default settings, and no key, value or expiry is missing. */
 final class ReleasedDataTest {
 
     private static final Path FILES = Path.of("src/test/resources/release-0.1.0");
@@ -53,32 +60,42 @@ final class ReleasedDataTest {
         }
     }
 
-    private EmbeddedCluster start(String... directives) {
-        return EmbeddedCluster.unformed(1, Stream.concat(
-                Stream.of("--dir", folder.toString()), Stream.of(directives)).toArray(String[]::new));
+    /** Not an embedded node, which keeps no files by default. */
+    private JvmServer start(String clusterMode) {
+        JvmServer server = new JvmServer(folder, List.of("--cluster-enabled", clusterMode));
+        server.start();
+        return server;
     }
 
-    private static List<NodeReport> primaries(EmbeddedCluster cluster) {
-        return Survey.of(List.of(Address.parse(cluster.node(0).address())), Access.within(TIMEOUT_MS)).primaries();
+    /** An append-only file of Redis, which the releases have ignored without {@code appendonly yes}. */
+    private static void addStaleAppendOnlyFile(Path directory) throws IOException {
+        Path aof = Files.createDirectory(directory.resolve("appendonlydir"));
+        Files.writeString(aof.resolve("appendonly.aof.1.base.aof"), "*3\r\n$3\r\nSET\r\n$5\r\nstale\r\n$1\r\n1\r\n");
+        Files.writeString(aof.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.base.aof seq 1 type b\n");
     }
 
     private void assertPrimaryOpens() throws IOException {
-        try (EmbeddedCluster cluster = start()) {
-            EmbeddedNode node = cluster.node(0);
+        try (JvmServer node = start("yes")) {
             await().until(() -> node.view().ok());
             ClusterView view = node.view();
-            assertThat(node.id()).isEqualTo(PRIMARY);
+            assertThat(view.myself().id()).isEqualTo(PRIMARY);
             assertThat(view.ownedBy(view.myself()).size()).isEqualTo(ClusterView.SLOTS);
             assertThat(view.node(REPLICA).primary()).isEqualTo(PRIMARY);
             assertThat(view.currentEpoch()).isGreaterThanOrEqualTo(EPOCH);
-            assertThat(primaries(cluster)).hasSize(1);
-            ReleasedKeys.assertIntact(primaries(cluster).getFirst());
+            ReleasedKeys.assertIntact(Address.local(node.port()), 0);
         }
     }
 
     @Test
     void aPrimaryOpensItsFolder() throws IOException {
         copy("primary");
+        assertPrimaryOpens();
+    }
+
+    @Test
+    void aPrimaryOpensItsFolderBesideAStaleAppendOnlyFile() throws IOException {
+        copy("primary");
+        addStaleAppendOnlyFile(folder);
         assertPrimaryOpens();
     }
 
@@ -91,11 +108,58 @@ final class ReleasedDataTest {
         assertPrimaryOpens();
     }
 
-    @Test
-    void aNodeWithoutClusterModeOpensItsFolder() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeWithoutClusterModeOpensItsFolder(boolean besideStaleAof) throws IOException {
         copy("standalone");
-        try (EmbeddedCluster node = start("--cluster-enabled", "no")) {
-            ReleasedKeys.assertIntact(Address.parse(node.node(0).address()), 3);
+        if (besideStaleAof) {
+            addStaleAppendOnlyFile(folder);
+        }
+        assertOpensTwice("no", 3);
+    }
+
+    /** The first process of the last release has an append-only file, and the second one has the defaults, which ignore it. */
+    @ParameterizedTest
+    @CsvSource({"no, SAVE", "no, NOSAVE", "yes, SAVE", "yes, NOSAVE"})
+    @Tag("system")
+    void theLastReleasesSnapshotOpensBesideItsStaleAppendOnlyFile(String clusterMode, String firstShutdown, @TempDir Path scripts)
+            throws IOException {
+        Program released = new Program("last release", List.of(TestLauncher.ofLastRelease(scripts).toString()));
+        int port = NodePorts.next();
+        TrialNode first = new TrialNode(released, port, folder, List.of("--cluster-enabled", clusterMode, "--appendonly", "yes"));
+        TrialNode second = new TrialNode(released, port, folder, List.of("--cluster-enabled", clusterMode));
+        try {
+            first.start();
+            await().until(first::answers);
+            if (clusterMode.equals("yes")) {
+                first.addSlots(0, ClusterView.SLOTS);
+            }
+            await().until(() -> first.accepts("SET", "stale", "1"));
+            first.tryAsk("SHUTDOWN", firstShutdown);
+            await().until(() -> !first.isRunning());
+
+            second.start();
+            await().until(() -> second.tryAsk("DEL", "stale").matches("[01]"));
+            ReleasedKeys.main(new String[] {second.address().toString()});
+            second.stop();
+        } finally {
+            first.kill();
+            second.kill();
+        }
+        assertThat(folder.resolve("appendonlydir")).isNotEmptyDirectory();
+        assertOpensTwice(clusterMode, 0);
+    }
+
+    /** The second start follows a power failure, and must also find a write of the first process. */
+    private void assertOpensTwice(String clusterMode, int database) throws IOException {
+        try (JvmServer node = start(clusterMode)) {
+            await().until(() -> OneRequest.tryAsk(node.port(), "DEL", "absent").equals("0"));
+            ReleasedKeys.assertIntact(Address.local(node.port()), database);
+            assertThat(OneRequest.tryAsk(node.port(), "SET", "later", "1")).isEqualTo("OK");
+            node.kill(true);
+            node.start();
+            await().untilAsserted(() -> assertThat(OneRequest.tryAsk(node.port(), "DEL", "later")).isEqualTo("1"));
+            ReleasedKeys.assertIntact(Address.local(node.port()), database);
         }
     }
 
@@ -103,9 +167,9 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void aPairOfSitesWithThePromiseOpensItsFolders() throws IOException {
-        TrialNode primary = nodeOf(PAIR, "primary", 14811, "yes");
-        TrialNode replica = nodeOf(PAIR, "replica", 14812, "yes");
-        TrialNode standby = nodeOf(PAIR, "standby", 14813, "yes");
+        TrialNode primary = nodeOf(PAIR, "primary", 14811);
+        TrialNode replica = nodeOf(PAIR, "replica", 14812);
+        TrialNode standby = nodeOf(PAIR, "standby", 14813);
         List<TrialNode> nodes = List.of(primary, replica, standby);
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
@@ -137,8 +201,20 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void aShardWithSnapshotsOpensItsFolders() throws IOException {
-        TrialNode primary = nodeOf(SHARD, "primary", 14822, "no");
-        TrialNode replica = nodeOf(SHARD, "replica", 14821, "no");
+        assertShardOpens(nodeOf(SHARD, "primary", 14822), nodeOf(SHARD, "replica", 14821));
+    }
+
+    @Simulated
+    @Tag("system")
+    void aShardWithSnapshotsOpensItsFoldersBesideStaleAppendOnlyFiles() throws IOException {
+        TrialNode primary = nodeOf(SHARD, "primary", 14822);
+        TrialNode replica = nodeOf(SHARD, "replica", 14821);
+        addStaleAppendOnlyFile(folder.resolve("primary"));
+        addStaleAppendOnlyFile(folder.resolve("replica"));
+        assertShardOpens(primary, replica);
+    }
+
+    private static void assertShardOpens(TrialNode primary, TrialNode replica) throws IOException {
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
             primary.start();
@@ -157,9 +233,9 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void namedVotersOpenTheirDirectoriesAndFailOver() throws IOException {
-        TrialNode primary = nodeOf(VOTERS, "primary", 14831, "no");
-        TrialNode replica = nodeOf(VOTERS, "replica", 14832, "no");
-        List<TrialNode> nodes = List.of(primary, replica, nodeOf(VOTERS, "witness", 14833, "no"));
+        TrialNode primary = nodeOf(VOTERS, "primary", 14831);
+        TrialNode replica = nodeOf(VOTERS, "replica", 14832);
+        List<TrialNode> nodes = List.of(primary, replica, nodeOf(VOTERS, "witness", 14833));
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
             for (TrialNode node : nodes) {
@@ -179,8 +255,8 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void twoOfThreeCompressedNodesResumeAfterACrash() throws IOException {
-        TrialNode primary = nodeOf(COMPRESSED, "primary", 11401, "yes");
-        TrialNode replica = nodeOf(COMPRESSED, "replica", 11403, "yes");
+        TrialNode primary = nodeOf(COMPRESSED, "primary", 11401);
+        TrialNode replica = nodeOf(COMPRESSED, "replica", 11403);
         List<TrialNode> nodes = List.of(primary, replica);
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
@@ -209,8 +285,7 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void compressedFilesWithTimeSeriesAndRolesOpen() throws IOException {
-        List<TrialNode> nodes = List.of(
-                nodeOf(CODECS, "zstd", 11411, "yes"), nodeOf(CODECS, "lz4", 11412, "yes"), nodeOf(CODECS, "commands", 11413, "yes"));
+        List<TrialNode> nodes = List.of(nodeOf(CODECS, "zstd", 11411), nodeOf(CODECS, "lz4", 11412), nodeOf(CODECS, "commands", 11413));
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
             for (TrialNode node : nodes) {
@@ -257,15 +332,14 @@ final class ReleasedDataTest {
         return primary.info("replication").text("role").equals("master") ? primary : replica;
     }
 
-    private TrialNode nodeOf(Path release, String name, int port, String appendOnly) throws IOException {
+    private TrialNode nodeOf(Path release, String name, int port) throws IOException {
         try (Stream<Path> files = Files.walk(release.resolve(name))) {
             for (Path file : files.toList()) {
                 Files.copy(file, folder.resolve(release.relativize(file)));
             }
         }
         return new TrialNode(SimulatedMachine.GRANARY, port, folder.resolve(name),
-                List.of("--cluster-enabled", "yes", "--appendonly", appendOnly, "--cluster-shared", "users functions settings",
-                        "--appendfsync", "always", "--cluster-witness", name.equals("witness") ? "yes" : "no"));
+                List.of("--cluster-enabled", "yes", "--cluster-witness", name.equals("witness") ? "yes" : "no"));
     }
 
     @Test
