@@ -166,6 +166,9 @@ public record BusHeader(
         if (has(HAS_PROMISE)) {
             return ReplicationMode.SYNCHRONOUS;
         }
+        if (stamp.behind()) {
+            return ReplicationMode.UNKNOWN;
+        }
         // the release that extends pledges has also changed the default
         return has(EXTENDS_PLEDGES) ? ReplicationMode.ASYNCHRONOUS : ReplicationMode.ASYNCHRONOUS_BY_DEFAULT;
     }

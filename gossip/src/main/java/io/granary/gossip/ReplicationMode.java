@@ -2,7 +2,7 @@ package io.granary.gossip;
 
 /** Whether a node waits for its replicas as a primary, according to its last message. */
 public enum ReplicationMode {
-    /** The node has sent no message to this process, or is this node. */
+    /** The node is this one, has sent no message to this process, or is a restarted primary that has yet to settle its role. */
     UNKNOWN,
     /** Redis and Valkey never wait. */
     FOREIGN,

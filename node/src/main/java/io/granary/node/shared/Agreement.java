@@ -173,7 +173,7 @@ public final class Agreement implements AutoCloseable {
     private void leftCluster() {
         if (sharing.isOn()) {
             nodes.lookAround();
-            sharing.state().forgetUpstream();
+            sharing.state().forgetCluster();
             store();
             wake();
         }

@@ -42,13 +42,19 @@ final class DefaultPromise {
         if (hasMember(view, ReplicationMode.ASYNCHRONOUS_BY_DEFAULT)) {
             return Promise.OFF;
         }
-        upgrading &= !hasRecord && view.nodes().size() > 1 && (!view.ok() || hasMember(view, ReplicationMode.UNKNOWN));
+        upgrading &= !hasRecord && view.nodes().size() > 1 && !isWhole(view);
         if (upgrading) {
             return Promise.OFF;
         }
         NodeView myself = view.myself();
         boolean early = !hasRecord && view.nodes().stream().anyMatch(node -> node.id().equals(myself.primary()) && !isReady(node));
         return early ? Promise.PREPARING : Promise.ON;
+    }
+
+    /** A primary that restarts without the promise would wait for its dead replicas once it sees that others have it. */
+    private static boolean isWhole(ClusterView view) {
+        return view.ok() && !hasMember(view, ReplicationMode.UNKNOWN)
+                && view.nodes().stream().noneMatch(node -> node.isUnreachable() && !view.ownedBy(node).isEmpty());
     }
 
     /** Whether every member can take the promise over now, in any order. */
@@ -63,8 +69,9 @@ final class DefaultPromise {
         return primary.replicationMode() == ReplicationMode.SYNCHRONOUS || primary.replicationMode() == ReplicationMode.FOREIGN;
     }
 
+    /** A failed node counts only if it has slots. */
     private static boolean hasMember(ClusterView view, ReplicationMode mode) {
         return view.nodes().stream().anyMatch(node -> node.replicationMode() == mode && !node.id().equals(view.myself().id())
-                && !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.HANDSHAKE) && !node.is(NodeFlag.NOADDR));
+                && (!(node.is(NodeFlag.FAIL) || node.is(NodeFlag.HANDSHAKE) || node.is(NodeFlag.NOADDR)) || !view.ownedBy(node).isEmpty()));
     }
 }

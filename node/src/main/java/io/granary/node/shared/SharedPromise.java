@@ -68,6 +68,10 @@ public final class SharedPromise implements ProblemSource {
         return valueOf(document, SharedKind.PROMISE, NAME).map(word -> Promise.of(word).orElse(Promise.ON));
     }
 
+    static boolean isPromise(SharedEntry entry) {
+        return entry.is(SharedKind.PROMISE) || (entry.is(SharedKind.SETTING) && entry.name().equals(QuorumLines.QUORUM));
+    }
+
     /** See {@link QuorumLines}. */
     private static Promise lowerBound(SharedDocument document, Sharing sharing) {
         return valueOf(document, SharedKind.SETTING, QuorumLines.QUORUM).map(QuorumLines::promiseOf).orElse(Promise.OFF)
@@ -127,12 +131,13 @@ public final class SharedPromise implements ProblemSource {
         SharedDocument document = sharing.document();
         Promise chosen = sharing.chosenPromise();
         boolean ownsSlots = !now.ownedBy(now.myself()).isEmpty();
+        // a primary that gets a quorum acknowledges no write before its replica is in sync
+        if (!ownsSlots && (chosen == Promise.OFF || !inSync.getAsBoolean())) {
+            return;
+        }
         if (chosen != null && chosen != Promise.OFF) {
-            // a primary that gets a quorum acknowledges no write before its replica is in sync
-            if (ownsSlots || inSync.getAsBoolean()) {
-                sharing.state().offer(offerOf(chosen));
-            }
-        } else if (ownsSlots && storedIn(document).isEmpty()
+            sharing.state().offer(offerOf(chosen));
+        } else if (storedIn(document).isEmpty()
                 && (chosen == null ? applied.isLinearizable() && sharing.defaultPromise().mayBeStored(now) : applied == Promise.OFF)) {
             sharing.state().offer(offerOf(applied));
         }

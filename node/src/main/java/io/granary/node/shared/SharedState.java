@@ -226,8 +226,8 @@ final class SharedState {
      * Drops what only a member of the former cluster may have. This records no deletion, which would end the pair of a cluster that this
      * node joins.
      */
-    synchronized void forgetUpstream() {
-        current = new Content(document().withoutUpstream(), current.alone());
+    synchronized void forgetCluster() {
+        current = new Content(document().withoutUpstream().only(entry -> !SharedPromise.isPromise(entry)), current.alone());
     }
 
     /**

@@ -20,6 +20,8 @@ class DefaultPromiseTest {
 
     private static final int NODE_TIMEOUT_MS = 3000;
     private static final int SETTLED_MS = 5000;
+    /** So long a restarted primary without the promise waits for a replica. */
+    private static final int DEAD_REPLICA_MS = 60_000;
     /** Such nodes store no promise, like Redis and release 0.7. */
     private static final String WITHOUT_PROMISE = "cluster-promise off\ncluster-shared \"\"";
 
@@ -128,6 +130,27 @@ class DefaultPromiseTest {
         cluster.await("P1 serves", () -> cluster.p1.ask("GET", "{b}").equals("acknowledged"));
         requirePromise("on");
         write();
+    }
+
+    @Simulated
+    void aDeadReplicaDoesNotStopItAfterACrashEither() throws IOException {
+        start(WITHOUT_PROMISE);
+        write();
+        DurableCluster.fail(cluster.nodes(), true);
+        configure("");
+        List.of(cluster.p1, cluster.p2, cluster.p3).forEach(JvmNode::start);
+        Pause.ms(DEAD_REPLICA_MS);
+        cluster.await("P1 serves", () -> cluster.p1.ask("GET", "{b}").equals("acknowledged"));
+        requirePromise("on");
+    }
+
+    @Simulated
+    void aNodeThatIsResetLeavesThePromiseBehind() throws IOException {
+        start("");
+        assertThat(cluster.p1.accepts("CLUSTER", "PROMISE", "OFF")).isTrue();
+        requirePromise("off");
+        assertThat(r1.accepts("CLUSTER", "RESET", "HARD")).isTrue();
+        cluster.await("R1 has the default", () -> has(r1, "on"));
     }
 
     @Simulated

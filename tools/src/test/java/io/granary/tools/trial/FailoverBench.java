@@ -19,7 +19,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures how three shards, and one shard with Sentinels, survive faults: another server, Granary, and Granary with the promise. */
+/** Measures how three shards, and one shard with Sentinels, survive faults: another server, Granary as a cache, and with its defaults. */
 @Command(name = "failover", mixinStandardHelpOptions = true, showDefaultValues = true,
         description = "Kills primaries, cuts them off and hands them over while clients write. Prints the median and the worst round.")
 public final class FailoverBench implements Callable<Integer> {
@@ -62,7 +62,8 @@ public final class FailoverBench implements Callable<Integer> {
         }
 
         List<String> directives() {
-            return granary ? List.of("--cluster-promise", promise ? "on" : "off") : List.of();
+            // the trials turn the files off
+            return !granary ? List.of() : promise ? List.of("--appendonly", "yes") : List.of("--cluster-promise", "off");
         }
 
         void note(Row row, double figure) {
@@ -119,7 +120,7 @@ public final class FailoverBench implements Callable<Integer> {
                 MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
             }
         }
-        System.out.println("| primary | " + other.name() + " | Granary | Granary with strong consistency |\n|---|---:|---:|---:|");
+        System.out.println("| primary | " + other.name() + " | Granary without the promise | Granary |\n|---|---:|---:|---:|");
         for (Row row : columns.getFirst().figures().keySet()) {
             List<String> cells = columns.stream().map(column -> column.cell(row)).toList();
             System.out.println("| " + row.title + " | " + String.join(" | ", cells) + " |");
