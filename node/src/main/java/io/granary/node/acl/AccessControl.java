@@ -75,12 +75,21 @@ public final class AccessControl {
         for (Map.Entry<String, List<String>> user : declared.entrySet()) {
             declare(user.getKey(), user.getValue());
         }
+        if (file == null) {
+            configuration.origins().aclLines(Stream.concat(words(Role.KEYWORD, roles), words(User.KEYWORD, declared)).toList());
+        } else {
+            file.listen(configuration.origins()::aclLines);
+        }
         String errors = file == null ? "" : file.load();
         if (!errors.isEmpty()) {
             throw new StartFailure("Aborting startup because of ACL errors: " + errors);
         }
         users.tellRulesWithoutEffect(log::warning);
         configuration.users().rewriteAs(this::lines);
+    }
+
+    private static Stream<List<String>> words(String keyword, Map<String, List<String>> rules) {
+        return rules.entrySet().stream().map(line -> Stream.concat(Stream.of(keyword, line.getKey()), line.getValue().stream()).toList());
     }
 
     private void declareRole(String name, List<String> rules) throws StartFailure {

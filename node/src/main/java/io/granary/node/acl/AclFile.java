@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The file of {@code aclfile}: lines {@code user name rules} and {@code role name rules} in any order, without quotes. */
@@ -25,6 +26,7 @@ public final class AclFile {
     private final Path file;
     private final String name;
     private volatile List<String> saved = List.of();
+    private volatile Consumer<List<List<String>>> listener = _ -> { };
 
     /** @param name the file as errors name it */
     public AclFile(Users users, Disk disk, Path file, String name) {
@@ -32,6 +34,11 @@ public final class AclFile {
         this.disk = disk;
         this.file = file;
         this.name = name;
+    }
+
+    /** Sets what gets the lines of users and roles, as words, after each load and save. */
+    void listen(Consumer<List<List<String>>> newListener) {
+        listener = newListener;
     }
 
     /**
@@ -68,6 +75,7 @@ public final class AclFile {
         users.replaceAll(reader.loaded, reader.roles);
         users.notePasswords(reader.applied);
         saved = users.lines();
+        listener.accept(lines.stream().filter(words -> List.of(User.KEYWORD, Role.KEYWORD).contains(words.getFirst())).toList());
         return "";
     }
 
@@ -153,6 +161,7 @@ public final class AclFile {
             replacement.commit();
         }
         saved = lines;
+        listener.accept(lines.stream().map(line -> List.of(line.split(" "))).toList());
     }
 
     /** The lines at the latest load or save. */

@@ -102,7 +102,8 @@ final class ConfigReader {
         try {
             // A folder can be opened, but contains no text. redis-server treats it like an empty file.
             if (!Files.isDirectory(file)) {
-                text.append(file.toString(), input.file(file));
+                text.append(file, input.file(file));
+                configuration.origins().read(file);
             }
         } catch (IOException failure) {
             throw ConfigFileException.unreadable(Latin1.ofUtf8(file.toString()), DiskReason.of(failure));
@@ -167,8 +168,12 @@ final class ConfigReader {
                 }
             } else if (setting == null) {
                 readSpecial(name, values);
+                if (name.equals("user") || name.equals("role")) {
+                    configuration.origins().declared(name + ' ' + values.getFirst(), source.file(number));
+                }
             } else {
                 assign(setting, option ? spelledAsYesOrNo(setting, values) : values);
+                configuration.origins().declared(setting.name(), source.file(number));
             }
         } catch (BadValueException refused) {
             if (!name.startsWith("search-") || setting == null || values.isEmpty()) {

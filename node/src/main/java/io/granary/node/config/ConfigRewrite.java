@@ -73,8 +73,12 @@ final class ConfigRewrite {
             }
             replaceFile(content());
             written.forEach(Setting::markSaved);
+            configuration.origins().rewritten(file, written);
             if (declared != null) {
                 users.saved(declared);
+                if (configuration.text("aclfile").isEmpty()) {
+                    configuration.origins().aclLines(declared.stream().map(ConfigLine::words).filter(Objects::nonNull).toList());
+                }
             }
         } catch (IOException failure) {
             throw new BadValueException("Rewriting config file: " + DiskReason.of(failure));

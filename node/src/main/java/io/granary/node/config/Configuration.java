@@ -37,6 +37,7 @@ public final class Configuration {
     private final DeclaredUsers users = new DeclaredUsers();
     private final DeclaredSources sources = new DeclaredSources();
     private final QuorumLines quorumLines = new QuorumLines();
+    private final Origins origins = new Origins();
     private final List<String> warnings = new ArrayList<>();
     private final List<String> withoutEffect = new ArrayList<>();
     /** The directives that a file or the arguments set. */
@@ -205,6 +206,10 @@ public final class Configuration {
 
     public DeclaredUsers users() {
         return users;
+    }
+
+    public Origins origins() {
+        return origins;
     }
 
     /** The databases and web services from which keys come. */

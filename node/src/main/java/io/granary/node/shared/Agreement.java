@@ -53,6 +53,7 @@ public final class Agreement implements AutoCloseable {
     private final SharedFollowing following;
     private final SharedIndexes indexes;
     private final SharedPromise promise;
+    private final TravellingNames names;
     private final TravellingState travelling;
     private final SharedNodes nodes;
     private final FunctionsForPrimary forPrimary;
@@ -79,7 +80,7 @@ public final class Agreement implements AutoCloseable {
         this.log = log;
         this.faults = faults;
         thread = faults.threads().unstarted("shared-state", this::run);
-        TravellingNames names = new TravellingNames(configuration, users, condition);
+        names = new TravellingNames(configuration, users, condition);
         this.users = new SharedUsers(sharing, users, name -> isNeeded(name, configuration, names), names, log);
         settings = new SharedSettings(sharing, configuration, this.users, names, condition::awaitsData, log);
         libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
@@ -188,7 +189,8 @@ public final class Agreement implements AutoCloseable {
     /** Gives the node its users, before clients can connect. */
     public void start() throws StartFailure {
         sharing.requireFile();
-        users.apply();
+        sharing.edits().recordTravellingSettings(names);
+        users.start();
         catchingUp = sharing.isOn() && !sharing.state().isAlone();
     }
 
@@ -210,6 +212,9 @@ public final class Agreement implements AutoCloseable {
         // the last process may have ended just after a reset, or may have had a release that kept the pair
         if (!following.entries().isEmpty() && isReset()) {
             leftCluster();
+        }
+        if (sharing.isOn()) {
+            store();
         }
         loaded = true;
         begin();
@@ -280,7 +285,7 @@ public final class Agreement implements AutoCloseable {
     private void store() {
         String reason = null;
         try {
-            sharing.state().store();
+            sharing.edits().store();
         } catch (IOException unsaved) {
             reason = DiskReason.of(unsaved);
         }
@@ -309,5 +314,8 @@ public final class Agreement implements AutoCloseable {
         closed = true;
         thread.interrupt();
         NodeThreads.join(thread, END_MS);
+        if (loaded && sharing.isOn() && sharing.edits().isUnsaved()) {
+            store();
+        }
     }
 }

@@ -23,6 +23,7 @@ final class SharedFile {
     private final Disk disk;
     private final Path file;
     private final Path changes;
+    private final Path fingerprints;
 
     /**
      * What a file contains.
@@ -35,6 +36,7 @@ final class SharedFile {
         this.disk = disk;
         this.file = Configuration.sharedStateFile(nodesFile);
         this.changes = file.resolveSibling(file.getFileName() + ".changes");
+        this.fingerprints = file.resolveSibling(file.getFileName() + ".files");
     }
 
     /** The content of the file. A node without the file has an empty document. */
@@ -47,6 +49,15 @@ final class SharedFile {
      */
     SharedDocument changes() throws StartFailure {
         return read(changes).document();
+    }
+
+    /** See {@link FileEdits}. They never leave the node. */
+    SharedDocument fingerprints() throws StartFailure {
+        return read(fingerprints).document();
+    }
+
+    void writeFingerprints(SharedDocument latest) throws IOException {
+        replace(fingerprints, "", latest);
     }
 
     private Content read(Path path) throws StartFailure {

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** Changes the settings of this node: for its clients, whose changes the other nodes get, and for the other nodes. */
 public final class SharedSettings {
 
-    private static final String USER = "masteruser";
+    static final String USER = "masteruser";
     static final String PASSWORD = "masterauth";
-    private static final String REQUIRED = "requirepass";
+    static final String REQUIRED = "requirepass";
 
     private final Sharing sharing;
     private final Configuration configuration;

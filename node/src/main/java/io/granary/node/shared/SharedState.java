@@ -110,8 +110,12 @@ final class SharedState {
 
     /** Notes changes of one kind that clients of this node have made, all at the same moment. */
     synchronized void record(SharedKind kind, Collection<Change> changes) {
+        record(kind, changes, document().nextTimeMs(clock.unixMs()));
+    }
+
+    /** Notes changes that were made at a given time. They lose against later ones, also those that this node does not know yet. */
+    synchronized void record(SharedKind kind, Collection<Change> changes, long timeMs) {
         SharedDocument before = current.document();
-        long timeMs = before.nextTimeMs(clock.unixMs());
         List<SharedEntry> entries = changes.stream().map(change -> new SharedEntry(
                 kind.word(), change.name(), new Stamp(timeMs, random.nextLong()), change.content())).toList();
         current = new Content(before.with(entries), current.alone());

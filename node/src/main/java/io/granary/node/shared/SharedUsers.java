@@ -46,6 +46,14 @@ public final class SharedUsers {
         this.log = log;
     }
 
+    /** Gives the node the users of the document, after those that the operator has edited in its files have become a part of it. */
+    synchronized void start() {
+        if (sharing.shares(SharedKind.USER)) {
+            sharing.edits().recordUsers(users, travelling);
+        }
+        apply();
+    }
+
     /** ACL SETUSER. */
     public synchronized void set(NodeCall call, String name, List<String> rules) throws BadRuleException {
         travelling.requireOwn(call, SharedKind.USER, List.of(name));
@@ -97,6 +105,7 @@ public final class SharedUsers {
             roles.addAll(users.roles().keySet());
             recordRoles(call, roles);
             record(call, names);
+            sharing.edits().aclLoaded();
             renew();
             apply();
         }
@@ -128,7 +137,7 @@ public final class SharedUsers {
         sharing.record(call, SharedKind.ROLE, names.stream().map(name -> new Change(name, content(users.definedRole(name)))).toList());
     }
 
-    private static List<String> content(@Nullable Role role) {
+    static List<String> content(@Nullable Role role) {
         return role == null ? List.of() : List.of(role.rules());
     }
 

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What this node shares with its cluster: {@code cluster-shared}, and the document in its file. It is created before all parts of the
- * node that read settings, because the shared settings take precedence over those of the node's own file.
+ * node that read settings, because the shared settings take precedence over those of the node's own file, unless
+ * the operator has edited them there ({@link FileEdits}).
  */
 public final class Sharing {
 
@@ -33,6 +34,7 @@ public final class Sharing {
     private final Promise leastPromise;
     private final DefaultPromise defaultPromise = new DefaultPromise();
     private final SharedState state;
+    private final FileEdits edits;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
     private volatile Runnable onChange = () -> { };
@@ -61,7 +63,12 @@ public final class Sharing {
         state = new SharedState(file, content, changes, clock, random, log);
         needed = chosenPromise != Promise.OFF || leastPromise != Promise.OFF
                 || content.document().entries().stream().anyMatch(Sharing::isAlwaysShared);
+        edits = new FileEdits(configuration, file, state, clock, log, () -> onChange.run());
+        if (clustered) {
+            edits.read();
+        }
         if (shares(SharedKind.SETTING)) {
+            edits.recordSettings();
             preset(configuration, log);
         }
         if (clustered) {
@@ -130,6 +137,10 @@ public final class Sharing {
 
     DefaultPromise defaultPromise() {
         return defaultPromise;
+    }
+
+    FileEdits edits() {
+        return edits;
     }
 
     SharedState state() {

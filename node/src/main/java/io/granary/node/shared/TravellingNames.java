@@ -55,8 +55,13 @@ final class TravellingNames {
     /** Refuses the change of a client that the active site would undo a moment later. */
     void requireOwn(NodeCall call, SharedKind kind, Collection<String> names) {
         CommandException refusal = condition.refusalBySite();
-        if (refusal != null && !call.caller().trusted() && names.stream().anyMatch(name -> contain(kind, name) && !isKept(kind, name))) {
+        if (refusal != null && !call.caller().trusted() && !names.stream().allMatch(name -> isOwn(kind, name))) {
             throw refusal;
         }
+    }
+
+    /** Whether this site may change an entry. */
+    boolean isOwn(SharedKind kind, String name) {
+        return condition.refusalBySite() == null || !contain(kind, name) || isKept(kind, name);
     }
 }
