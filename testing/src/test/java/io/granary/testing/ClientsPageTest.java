@@ -130,6 +130,8 @@ class ClientsPageTest {
         try (Accounts accounts = accounts(cluster); Jedis operator = new Jedis("127.0.0.1", primary.port(), TIMEOUT_MS)) {
             accounts.deposit("ada", "first", 100);
             operator.configResetStat();
+            // otherwise the primary would exclude its replica, and confirm the deposit
+            operator.configSet("min-replicas-to-write", "1");
             FutureTask<String> balance = new FutureTask<>(() -> {
                 cluster.cut(primary, replica);
                 accounts.deposit("ada", "second", 20);
@@ -142,6 +144,7 @@ class ClientsPageTest {
             cluster.heal();
 
             assertThat(balance.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo("120");
+            operator.configSet("min-replicas-to-write", "0");
         }
     }
 
