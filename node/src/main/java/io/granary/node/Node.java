@@ -311,6 +311,11 @@ public final class Node implements Server {
         return peers.agreement().hasArrived();
     }
 
+    /** Whether the nodes have nothing further to exchange about their shared state. */
+    public boolean hasAgreed() {
+        return peers.agreement().isSettled();
+    }
+
     /** Whether writes are refused, or would not be confirmed, because too few replicas acknowledge them. */
     public boolean lacksReplicas() {
         return condition.lacksReplicas() || copies.replicas().quorum().shortfall() != null;

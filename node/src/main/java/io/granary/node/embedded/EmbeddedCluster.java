@@ -179,6 +179,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             EmbeddedNode primary = nodes.get(i % primaries);
             await(() -> !replica.awaitsWriteQuorumOf(primary), "not all replicas can take over");
         }
+        await(() -> nodes.stream().allMatch(EmbeddedNode::hasAgreed), "not all nodes have the same shared state");
     }
 
     /** Lets the first node meet the nodes that it does not know, unless it is doing so. */

@@ -88,6 +88,10 @@ public final class EmbeddedNode {
                 .noneMatch(each -> each.is(NodeFlag.HANDSHAKE) || each.isUnreachable());
     }
 
+    boolean hasAgreed() {
+        return running().hasAgreed();
+    }
+
     /** Whether the node is a primary, or a replica that is in sync with its primary. */
     public boolean isInSync() {
         ReplicationState replication = running().replication().state();

@@ -204,6 +204,12 @@ public final class Agreement implements AutoCloseable {
         return !isCatchingUp() && !sharing.state().isNew();
     }
 
+    /** Whether this node has stored the promise of its cluster, and all nodes that it reaches have the same document. */
+    public boolean isSettled() {
+        SharedDocument document = sharing.document();
+        return !sharing.isOn() || (SharedPromise.storedIn(document).isPresent() && nodes.allHave(document));
+    }
+
     /**
      * Begins to agree with the other nodes. The node has loaded its data. Returns when it has what the others had when it asked them, or
      * when no other node can tell.

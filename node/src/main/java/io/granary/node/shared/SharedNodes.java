@@ -57,6 +57,8 @@ final class SharedNodes {
 
     /** As the bus has told last. */
     private volatile Map<NodeId, String> versions = Map.of();
+    /** Only for the bus thread. */
+    private boolean wasOk;
     /** Versions that this node has had. */
     private final Set<String> known = ConcurrentHashMap.newKeySet();
     /** Only for the thread of {@link Agreement}. */
@@ -97,6 +99,11 @@ final class SharedNodes {
 
     /** On the bus thread. */
     private void heard(Map<NodeId, String> latest) {
+        if (wasOk != cluster.view().ok()) {
+            // the cluster may have been formed, or may be ready for its promise
+            wasOk = !wasOk;
+            wake.run();
+        }
         if (!latest.equals(versions)) {
             versions = latest;
             if (latest.values().stream().anyMatch(version -> !version.isEmpty())) {

@@ -64,7 +64,7 @@ public final class SharedPromise implements ProblemSource {
     }
 
     /** The word of a later version promises no less than ON. */
-    private static Optional<Promise> storedIn(SharedDocument document) {
+    static Optional<Promise> storedIn(SharedDocument document) {
         return valueOf(document, SharedKind.PROMISE, NAME).map(word -> Promise.of(word).orElse(Promise.ON));
     }
 

@@ -33,7 +33,7 @@ class DashboardPageTest {
     @BeforeAll
     void start(@TempDir Path profile) throws IOException {
         browser = Browser.start(profile);
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-shared", "");
         dashboard = new RunningDashboard(cluster.node(1).address());
         browser.open(dashboard.url());
     }
