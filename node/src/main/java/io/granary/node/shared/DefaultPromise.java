@@ -6,6 +6,7 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationMode;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.node.config.Promise;
+import io.granary.persistence.disk.AtomicFile;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +29,9 @@ final class DefaultPromise {
     /** The promise with which the node starts, before it has a view of its cluster. */
     Promise atStart(Disk disk, Path nodesFile) {
         try {
-            upgrading = disk.exists(nodesFile) && NodesFile.load(disk.read(nodesFile), null) instanceof NodesFile.Loaded loaded
+            Path copy = new AtomicFile(disk, nodesFile).copy();
+            upgrading = disk.exists(nodesFile)
+                    && NodesFile.load(disk.read(nodesFile), disk.exists(copy) ? disk.read(copy) : null) instanceof NodesFile.Loaded loaded
                     && (loaded.file().records() == null || loaded.file().records().records().isEmpty());
         } catch (IOException _) {
             // the start of the cluster reports the reason
