@@ -173,7 +173,11 @@ final class ConfigReader {
                 }
             } else {
                 assign(setting, option ? spelledAsYesOrNo(setting, values) : values);
-                configuration.origins().declared(setting.name(), source.file(number));
+                Path file = source.file(number);
+                configuration.origins().declared(setting.name(), file);
+                if (file == null || !file.equals(configuration.file()) || !Files.isRegularFile(file)) {
+                    configuration.noteOutsideOfFile(setting);
+                }
             }
         } catch (BadValueException refused) {
             if (!name.startsWith("search-") || setting == null || values.isEmpty()) {

@@ -42,6 +42,7 @@ public final class Configuration {
     private final List<String> withoutEffect = new ArrayList<>();
     /** The directives that a file or the arguments set. */
     private final Set<String> given = new HashSet<>();
+    private final Map<String, String> outsideOfFile = new HashMap<>();
     private @Nullable Path file;
     private volatile Promise promiseInForce = Promise.OFF;
 
@@ -418,6 +419,18 @@ public final class Configuration {
 
     Setting[] settings() {
         return settings;
+    }
+
+    /**
+     * The last value of a directive in the sources that CONFIG REWRITE does not change, such as the arguments, the environment and included
+     * files; empty if they have none.
+     */
+    public String outsideOfFile(String directive) {
+        return outsideOfFile.getOrDefault(directive, "");
+    }
+
+    void noteOutsideOfFile(Setting setting) {
+        outsideOfFile.put(setting.name(), setting.raw());
     }
 
     void assignFromFile(Setting setting, String value) {

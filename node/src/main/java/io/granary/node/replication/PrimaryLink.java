@@ -9,7 +9,6 @@ import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
-import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.keyspace.HeldLongException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -416,9 +415,9 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     }
 
     @Override
-    public void prepare(@Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException {
+    public void prepare(SnapshotIntake.Arrival snapshot, BooleanSupplier stop) throws IOException {
         if (owner.current(this)) {
-            replication.protectLastCopy(Objects.requireNonNull(place), point, stop);
+            replication.protectLastCopy(Objects.requireNonNull(place), snapshot, stop);
         }
     }
 

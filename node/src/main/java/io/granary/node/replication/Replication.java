@@ -104,7 +104,7 @@ public final class Replication implements AutoCloseable {
         dataset = new Dataset(keyspace, history, condition, files, ids, clock, log);
         settings = new PrimarySettings(configuration);
         room = new SyncCapacity(keyspace, condition, persistence.loading(), settings, faults.threads());
-        lastCopy = new LastCopy(keyspace, history, persistence.setAsideFiles());
+        lastCopy = new LastCopy(keyspace, history, persistence.setAsideFiles(), clock);
         intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, room, log);
         settings.onChange(this::refresh);
         settings.onNewCredentials(this::retry);
@@ -636,10 +636,15 @@ public final class Replication implements AutoCloseable {
     }
 
     /** As {@link LastCopy#protect}. */
-    void protectLastCopy(Handshake.Step.FullSync sync, @Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException {
+    void protectLastCopy(Handshake.Step.FullSync sync, SnapshotIntake.Arrival snapshot, BooleanSupplier stop) throws IOException {
         if (!settings.clustered()) {
-            lastCopy.protect(sync, point, stop);
+            lastCopy.protect(sync, snapshot, stop);
         }
+    }
+
+    /** As {@link LastCopy#postponesSync}. */
+    boolean postponesSync() {
+        return lastCopy.postponesSync();
     }
 
     void takenOver(ReplicationClient by) {

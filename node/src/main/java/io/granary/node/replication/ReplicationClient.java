@@ -176,6 +176,10 @@ final class ReplicationClient {
     }
 
     private void connect() {
+        if (!stopped && replication.postponesSync()) {
+            scheduleAttempt(RETRY_MS_MAX);
+            return;
+        }
         InetSocketAddress address = new InetSocketAddress(host, port);
         PrimaryLink next;
         synchronized (this) {

@@ -176,7 +176,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     /** Records the offset of a {@link CommitNotice}, from the one thread that sends, receives or loads them. */
     public void committedUpTo(long end) {
-        committedOffset = Math.max(committedOffset, end);
+        committedOffset = end == CommitNotice.REVOKED ? 0 : Math.max(committedOffset, end);
     }
 
     /** Bytes of memory that the history takes. */

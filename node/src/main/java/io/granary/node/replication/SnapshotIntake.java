@@ -69,11 +69,20 @@ final class SnapshotIntake {
         BY_FILE
     }
 
+    /**
+     * A complete snapshot.
+     *
+     * @param point what it says about its history
+     * @param bytes the disk space that its data need
+     * @param onDisk whether a received file has already taken this space
+     */
+    record Arrival(@Nullable ReplicationPoint point, long bytes, boolean onDisk) {}
+
     /** Decides whether the snapshot is still needed. Called by the loading thread. */
     interface Receiver {
 
-        /** A complete snapshot of this history is about to replace the old data. An exception prevents that. May wait for the disk. */
-        void prepare(@Nullable ReplicationPoint point, BooleanSupplier stop) throws IOException;
+        /** A snapshot is about to replace the old data. An exception prevents that. May wait for the disk. */
+        void prepare(Arrival snapshot, BooleanSupplier stop) throws IOException;
 
         /** The file is checked and may replace the old data. Returns whether it did. */
         boolean claim(ReceivedFile file, ReceivedFile.Content content);
@@ -123,7 +132,7 @@ final class SnapshotIntake {
     private boolean take(BytePipe pipe, PlainChannel plain, AnnouncedRdb source, long length, Receiver receiver) throws IOException {
         Use swap = (data, rdb) -> {
             requireEnd(pipe, plain);
-            receiver.prepare(rdb.replication(), () -> closed || pipe.hasFailed());
+            receiver.prepare(new Arrival(rdb.replication(), rdb.bytes(), false), () -> closed || pipe.hasFailed());
             return receiver.loaded(data, rdb);
         };
         // without old data, a file would save no memory
@@ -214,7 +223,7 @@ final class SnapshotIntake {
                     // a node without data risks nothing with the low estimate
                     room.requireFitsAlone(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
                 }
-                receiver.prepare(content.point(), () -> closed || pipe.hasFailed());
+                receiver.prepare(new Arrival(content.point(), file.length(), true), () -> closed || pipe.hasFailed());
                 return small ? load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded)
                         : replaceBy(file, content, source, receiver);
             }

@@ -41,8 +41,6 @@ public final class StoredPromotion {
     private final NodeLog log;
     /** Also those of the data files that the node no longer writes. */
     private final Set<Path> ownMarks = new LinkedHashSet<>();
-    /** The directive from the arguments or the environment, which CONFIG REWRITE does not change; empty for none. */
-    private String outsideOfFile = "";
     /** Null before {@link #start}, and after {@link #close}. */
     private volatile @Nullable Circumstances stored;
 
@@ -62,7 +60,6 @@ public final class StoredPromotion {
         if (primary.isEmpty()) {
             return;
         }
-        outsideOfFile = primary.equals(inFile()) ? "" : primary;
         for (Path mark : marks()) {
             try {
                 if (read(mark).contains(primary)) {
@@ -119,7 +116,8 @@ public final class StoredPromotion {
         Circumstances now = circumstances();
         stored = now;
         List<String> ignored = replication.isReplica() ? List.of()
-                : Stream.of(outsideOfFile, now.unsaved() ? inFile() : "").filter(each -> !each.isEmpty()).distinct().toList();
+                : Stream.of(configuration.outsideOfFile(DIRECTIVE), now.unsaved() ? inFile() : "")
+                        .filter(each -> !each.isEmpty()).distinct().toList();
         ownMarks.addAll(now.marks());
         ownMarks.forEach(mark -> write(mark, ignored));
     }

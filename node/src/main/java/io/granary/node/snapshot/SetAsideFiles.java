@@ -15,21 +15,29 @@ import io.granary.persistence.disk.Replacement;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RDB files in which a replica keeps its data before a full sync from a primary that has lost writes. The node never loads or deletes
- * them, and reports them until an operator removes them.
+ * The RDB files in which a replica keeps its data before a full sync from a primary that has lost writes. The node never loads them, and
+ * reports them until an operator removes them.
+ *
+ * <p>Each restart of a Redis primary with an append-only file adds a file, so the node keeps only three. The oldest has the first loss,
+ * the largest outlasts a primary that restarts empty again and again, and the newest has the latest loss.
  */
 public final class SetAsideFiles implements ProblemSource {
 
     private static final String INFIX = ".set-aside-";
+    /** Leaves out what an operator has made of such a file, for example a compressed copy. */
+    private static final Pattern TIME = Pattern.compile("[0-9]+");
+    private static final int FILES_MAX = 3;
     private static final long SYNC_BYTES = 4 << 20;
     private static final long POLL_MS = 10;
 
@@ -63,23 +71,33 @@ public final class SetAsideFiles implements ProblemSource {
             return;
         }
         Path rdb = saves.target().toAbsolutePath();
+        String prefix = rdb.getFileName() + INFIX;
         try {
-            disk.list(Objects.requireNonNull(rdb.getParent())).stream().filter(name -> name.startsWith(rdb.getFileName() + INFIX))
+            disk.list(Objects.requireNonNull(rdb.getParent())).stream()
+                    .filter(name -> name.startsWith(prefix) && TIME.matcher(name.substring(prefix.length())).matches())
                     .sorted().map(rdb::resolveSibling).forEach(files::add);
         } catch (IOException reason) {
             log.warning("Could not look for data that were set aside: " + DiskReason.of(reason));
         }
     }
 
-    /** Saves the data to a new file unless the node is a cache, and waits until it is on disk. The calling thread holds no lock. */
-    public void save(BooleanSupplier stop) throws IOException {
+    /** Whether the disk has space for a new file, and for so many further bytes. Not for an event loop. */
+    public boolean fits(long furtherBytes) {
+        DiskSpace space = isEnabled() ? budget.measure() : null;
+        return space == null || space.freeBytes() >= space.snapshotBytes() + furtherBytes + space.marginBytes();
+    }
+
+    /**
+     * Saves the data to a new file unless the node is a cache, and waits until it is on disk. The calling thread holds no lock.
+     *
+     * @param furtherBytes the space that must remain for the data of the primary
+     */
+    public void save(long furtherBytes, BooleanSupplier stop) throws IOException {
         if (!isEnabled()) {
             log.warning("The primary may have lost writes. This replica discards them too, because it has no data files");
             return;
         }
-        DiskSpace space = budget.measure();
-        // the data of the primary need their space, too
-        if (space != null && space.freeBytes() < (2 * space.snapshotBytes()) + space.marginBytes()) {
+        if (!fits(furtherBytes)) {
             throw new IOException("the disk is nearly full");
         }
         Path rdb = saves.target().toAbsolutePath();
@@ -96,6 +114,30 @@ public final class SetAsideFiles implements ProblemSource {
         files.add(file);
         log.warning("The primary may have lost writes, so this replica has saved its data as " + file + " before the full sync. "
                 + ProblemCode.DATA_SET_ASIDE.advice());
+        try {
+            deleteSurplus();
+        } catch (IOException reason) {
+            log.warning("Could not delete older data that were set aside: " + DiskReason.of(reason));
+        }
+    }
+
+    private void deleteSurplus() throws IOException {
+        List<Path> present = files.stream().filter(disk::exists).toList();
+        if (present.size() <= FILES_MAX) {
+            return;
+        }
+        // if the oldest or the newest file is the largest of all, the next largest one stays, too
+        List<Path> surplus = new ArrayList<>(present.subList(1, present.size() - 1));
+        Path largest = surplus.getFirst();
+        for (Path file : surplus) {
+            largest = disk.size(file) > disk.size(largest) ? file : largest;
+        }
+        surplus.remove(largest);
+        for (Path file : surplus) {
+            disk.delete(file);
+            files.remove(file);
+            log.warning("Deleted " + file + ", because only the oldest, the largest and the newest data that were set aside are kept");
+        }
     }
 
     @Override

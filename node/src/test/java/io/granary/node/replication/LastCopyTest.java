@@ -16,7 +16,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +34,7 @@ class LastCopyTest {
     private static final List<String> CACHE = List.of("--appendonly", "no", "--save", "");
     /** Long enough for a commit notice of all writes. */
     private static final int NOTICE_MS = 4000;
+    private static final int FILL_BYTES = 4 << 20;
 
     private final List<SimulatedServer> servers = new ArrayList<>();
     @TempDir
@@ -155,6 +158,83 @@ class LastCopyTest {
     }
 
     @Simulated
+    void theOldestTheLargestAndTheNewestFileStay() throws IOException {
+        start(DURABLE);
+        for (int i = 2; i <= 5; i++) {
+            replacePrimary();
+            if (i == 3) {
+                fill();
+            }
+            write(Integer.toString(i));
+        }
+        awaitBaseFile();
+        Path copy = Files.writeString(replica.folder().resolve("dump.rdb.set-aside-1.copy"), "of an operator");
+        replica.terminate();
+        replacePrimary();
+        replica.start();
+        write("6");
+
+        assertThat(copy).exists();
+        Files.delete(copy);
+        requireSetAside("1", "3", "5");
+        assertThat(Files.readAllLines(replica.folder().resolve("log")))
+                .filteredOn(line -> line.contains("Deleted") && line.contains(".set-aside-")).hasSize(2);
+    }
+
+    /** Gives the primary values that no file compresses. */
+    private void fill() {
+        Random random = new Random(1);
+        byte[] bytes = new byte[FILL_BYTES / 64 * 3 / 4];
+        for (int i = 0; i < 64; i++) {
+            random.nextBytes(bytes);
+            assertThat(ask(primary, "SET fill:" + i + " " + Base64.getEncoder().encodeToString(bytes))).isEqualTo("OK");
+        }
+    }
+
+    /** Leaves the replica so many times the size of its data as free space, and replaces its primary. The link stays down. */
+    private void replacePrimaryOfCrowdedReplica(double free) throws IOException {
+        start(DURABLE);
+        fill();
+        write("2");
+        replica.disk().capacity(replica.folder(), (long) ((1 + free) * FILL_BYTES));
+        ask(replica, "CONFIG SET masteruser nobody masterauth wrong");
+        replacePrimary();
+    }
+
+    private void allowLink() {
+        try (Connection client = Connection.raw(replica.port())) {
+            assertThat(client.cli("CONFIG", "SET", "masteruser", "", "masterauth", "")).isEqualTo("OK");
+        }
+    }
+
+    @Simulated
+    void anEmptyPrimaryNeedsNoSpace() throws IOException {
+        replacePrimaryOfCrowdedReplica(1.7);
+        allowLink();
+        requireSetAside("2");
+    }
+
+    @Simulated
+    void aReceivedFileNeedsItsSpaceOnce() throws IOException {
+        replacePrimaryOfCrowdedReplica(2.7);
+        fill();
+        ask(replica, "CONFIG SET repl-diskless-load disabled");
+        allowLink();
+        requireSetAside("2");
+    }
+
+    @Simulated
+    void aReplicaWithoutSpaceForBothSnapshotsAsksForNoFurtherOne() throws IOException {
+        replacePrimaryOfCrowdedReplica(1.7);
+        fill();
+        ask(replica, "CONFIG SET repl-diskless-load disabled");
+        allowLink();
+        Pause.ms(60_000);
+        assertThat(info(primary, "sync_full")).isEqualTo("1");
+        awaitValue(replica, "2");
+    }
+
+    @Simulated
     void aReplicaThatLoadsThroughAFileSetsItsDataAside() throws IOException {
         start(DURABLE);
         replica.terminate();
@@ -188,6 +268,47 @@ class LastCopyTest {
         write("2");
         primary.kill();
         primary.start();
+        requireSetAside("2");
+    }
+
+    /** The primary acknowledges a write without its disk, loses it, and restarts with {@code appendfsync always}. */
+    private void loseWriteAfter(String setting, boolean restartsReplica) throws IOException {
+        start(DURABLE);
+        Pause.ms(NOTICE_MS);
+        FolderCopy synced = primary.copyFolder();
+        assertThat(ask(primary, "CONFIG SET " + setting)).isEqualTo("OK");
+        write("2");
+        primary.kill();
+        if (restartsReplica) {
+            replica.terminate();
+            replica.start();
+        }
+        synced.restore();
+        primary.start();
+        requireSetAside("2");
+    }
+
+    @Simulated
+    void appendfsyncNoRevokesTheCommitNotices() throws IOException {
+        loseWriteAfter("appendfsync no", false);
+    }
+
+    @Simulated
+    void appendonlyNoRevokesTheCommitNoticesAlsoAfterARestartOfTheReplica() throws IOException {
+        loseWriteAfter("appendonly no", true);
+    }
+
+    @Simulated
+    void aRestartWithAppendfsyncNoRevokesTheCommitNotices() throws IOException {
+        start(DURABLE);
+        Pause.ms(NOTICE_MS);
+        primary.terminate();
+        FolderCopy synced = primary.copyFolder();
+        primary.startWith("--appendfsync", "no");
+        write("2");
+        primary.kill();
+        synced.restore();
+        primary.startWith("--appendfsync", "always");
         requireSetAside("2");
     }
 
@@ -229,6 +350,7 @@ class LastCopyTest {
                 .contains("replica-link", "cannot set its data aside", "REPLICAOF NO ONE"));
         Pause.ms(60_000);
         awaitValue(replica, "1");
+        assertThat(info(primary, "sync_full")).isEqualTo("1");
     }
 
     @Simulated
@@ -283,6 +405,9 @@ class LastCopyTest {
     @Simulated
     void aWriteThatACrashHasInterruptedNeedsNoOperator() throws IOException {
         start(DURABLE);
+        ask(primary, "CONFIG SET appendfsync no");
+        ask(primary, "CONFIG SET appendfsync always");
+        Pause.ms(NOTICE_MS);
         for (int i = 0; i < 3; i++) {
             primary.disk().hang(true);
             try (Connection client = Connection.raw(primary.port())) {

@@ -106,6 +106,17 @@ class StoredPromotionTest {
     }
 
     @Test
+    void aPromotionOverridesAnArgumentThatTheFileRepeats() throws Exception {
+        Path file = configure(FILES + directive);
+        try (Server server = new Server(file, "--replicaof", primary)) {
+            assertThat(server.ask("REPLICAOF NO ONE")).isEqualTo("OK");
+            assertThat(server.ask("CONFIG REWRITE")).isEqualTo("OK");
+        }
+        assertThat(file).content().doesNotContain(directive);
+        assertThat(roleAtStart(file, "--replicaof", primary)).contains("master");
+    }
+
+    @Test
     void otherServersInTheDirectoryNeitherUseNorDeleteAPromotion() throws Exception {
         Path file = configure(FILES + directive);
         run(file, "REPLICAOF NO ONE");

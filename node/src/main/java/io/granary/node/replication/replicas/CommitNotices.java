@@ -42,6 +42,15 @@ final class CommitNotices {
         }
     }
 
+    /** Revokes all earlier notices. Returns false if nothing may be appended now. */
+    boolean revoke() {
+        if (!stream.announceCommit(CommitNotice.REVOKED)) {
+            return false;
+        }
+        history.committedUpTo(CommitNotice.REVOKED);
+        return true;
+    }
+
     /** Called when this node becomes a primary. Its history may have been replaced since it last was one. */
     void clear() {
         pendingOffset = 0;

@@ -91,7 +91,7 @@ public final class Replicas {
                 parts.view(), links::replicas, requests, new AckBatcher(requests, this::sendRound, this::wake, clock, timer),
                 history, condition, parts.gate(), good, clock, log, configuration);
         localCommits = configuration.flag("cluster-enabled").value() ? null : new LocalCommits(
-                history, links, new CommitNotices(history, requests, clock), parts.gate(), syncsEachWrite);
+                history, links, new CommitNotices(history, requests, clock), parts.gate(), syncsEachWrite, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
@@ -260,6 +260,9 @@ public final class Replicas {
         awaited.arrived(next - 1);
         syncBegins();
         link.goOn(place, history.ids().id());
+        if (localCommits != null) {
+            localCommits.resumes(terms);
+        }
     }
 
     /** Makes a client that has sent SYNC a replica that waits for a full sync. */
