@@ -49,6 +49,11 @@ public final class ServerReport {
         NodeReport top = primary == null ? first : ask(primary, access);
         // without the primary, the replica knows the two of them
         List<NodeEntry> known = top.reachable() ? view(top.address(), top.info()) : view(address, first.info());
+        // a primary lists only the replicas that are connected
+        if (primary != null && first.info().text("master_link_status").equals("down") && first.info().number("master_sync_in_progress") == 0
+                && known.stream().noneMatch(entry -> address.equals(entry.address()))) {
+            known.add(entry(address, false, primary, false));
+        }
         return new Survey(known.stream().map(entry -> {
             Address place = Objects.requireNonNull(entry.address());
             NodeReport report = place.equals(top.address()) ? top : place.equals(address) ? first : ask(place, access);

@@ -83,6 +83,16 @@ class ServerWithoutClusterTest {
     }
 
     @Test
+    void statusShowsAReplicaThatItsPrimaryDoesNotList() {
+        ask(port + 1, "CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong");
+        ask(port, "CLIENT", "KILL", "TYPE", "replica");
+        await().until(() -> ask(port + 1, "INFO", "replication").contains("master_link_status:down"));
+
+        assertThat(Run.of("status", replica()).out()).containsPattern(replica() + " +replica +" + address())
+                .doesNotContain("The server is ok");
+    }
+
+    @Test
     void theFirstLineNamesTheServerToStart() throws IOException {
         nodes.removeFirst().stop();
 
