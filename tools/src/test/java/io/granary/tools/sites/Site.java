@@ -227,8 +227,9 @@ public final class Site {
         Map<String, String> digests = new TreeMap<>();
         for (SimulatedServer primary : primaries()) {
             try (Connection connection = connect(primary.port())) {
-                connection.ask("KEYS", "*").items()
-                        .forEach(key -> digests.put(key.text(), CliText.of(connection.ask("DEBUG", "DIGEST-VALUE", key.text()))));
+                Frame keys = connection.ask("KEYS", "*");
+                assertThat(keys.isError()).as("%s", keys).isFalse();
+                keys.items().forEach(key -> digests.put(key.text(), CliText.of(connection.ask("DEBUG", "DIGEST-VALUE", key.text()))));
             }
         }
         return digests;
