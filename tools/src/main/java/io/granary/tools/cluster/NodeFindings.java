@@ -126,6 +126,7 @@ final class NodeFindings {
                     ? Kind.REPLICA_SLOW : Kind.REPLICA_LINK;
             case FOLLOWING_STALLED -> Kind.FOLLOWING_STALLED;
             case CERTIFICATE_EXPIRES -> Kind.CERTIFICATE;
+            case PROMISE_SHORT -> problem.effect() == Effect.NONE ? Kind.NODE_WARNING : Kind.PROMISE_SHORT;
             case null, default -> problem.effect() == Effect.NONE ? Kind.NODE_WARNING : Kind.NODE_PROBLEM;
         };
     }

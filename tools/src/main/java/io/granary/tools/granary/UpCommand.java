@@ -223,7 +223,8 @@ final class UpCommand implements Callable<Integer> {
             promised.ifPresent(known -> screen.say("  promise   " + known.text()));
             named.ifPresent(known -> screen.say("  voters    " + known.text()));
             // without a promise, the cluster survives a loss but its last writes may not
-            survival.filter(_ -> promised.filter(ClusterPromise::isNone).isEmpty()).ifPresent(known -> screen.say("  survives  " + known.text()));
+            survival.filter(_ -> promised.filter(ClusterPromise::isNone).isEmpty())
+                    .ifPresent(known -> screen.say("  survives  " + known.text()));
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
                 screen.say("  or        redis-cli -p " + standalonePort + password

@@ -3,6 +3,7 @@ package io.granary.node.replication.replicas;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.ReplicationMode;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
@@ -142,9 +143,10 @@ public final class ReplicationProblems implements ProblemSource {
                 : "too few replicas have confirmed them";
     }
 
-    /** A shard without any replica is assumed to be intentional. */
+    /** A shard without any replica is assumed to be intentional. Redis and Valkey members are a problem of their own. */
     private static void oneCopy(ProblemReport report, ClusterView view) {
-        List<String> uncounted = view.replicasOf(view.myself().id()).stream().map(NodeView::address).toList();
+        List<String> uncounted = view.replicasOf(view.myself().id()).stream()
+                .filter(replica -> replica.replicationMode() != ReplicationMode.FOREIGN).map(NodeView::address).toList();
         if (uncounted.isEmpty() || view.ownedBy(view.myself()).isEmpty()) {
             return;
         }
