@@ -93,7 +93,7 @@ final class MigrationBothWaysTest {
                 join(returned.get(shard).port(), ours.node(shard).port());
             }
             ours.node(0).stop();
-            members.remove((Integer) ours.node(0).port());
+            members.remove(Integer.valueOf(ours.node(0).port()));
             awaitPrimary(ours.node(SHARDS).port());
             awaitLink(returned.getFirst().port(), ours.node(SHARDS).port());
             returned.forEach(server -> takeOver(server.port(), writer));
@@ -117,7 +117,7 @@ final class MigrationBothWaysTest {
         await().until(() -> ask(node.port(), "INFO", "promise").contains("promise:on"));
 
         primary.kill();
-        members.remove((Integer) primary.port());
+        members.remove(Integer.valueOf(primary.port()));
         awaitPrimary(node.port());
         assertThat(ask(node.port(), "INCR", key)).isEqualTo("2");
 
@@ -178,7 +178,7 @@ final class MigrationBothWaysTest {
     private void remove(RedisServer server) {
         String id = server.ask("CLUSTER", "MYID").text();
         server.kill();
-        members.remove((Integer) server.port());
+        members.remove(Integer.valueOf(server.port()));
         members.forEach(member -> ask(member, "CLUSTER", "FORGET", id));
     }
 
