@@ -1,5 +1,5 @@
 #!/bin/sh
-# Maven for this project: an installed one from 3.6.3 on, else the one that .mvn/wrapper names, fetched once into ~/.m2.
+# Maven for this project: an installed one from 3.10 on, else the one that .mvn/wrapper names, fetched once into ~/.m2.
 # Maven runs on the JDK 25 that compiles and tests the code. So it needs no new JVM for each run of the compiler.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -21,7 +21,7 @@ property() { sed -n "s/^$1=//p" "$properties"; }
 recent_enough() {
     version=$("$1" -version 2>/dev/null | sed -n 's/.*Apache Maven \([0-9][0-9.]*\).*/\1/p' | head -n 1)
     [ -n "$version" ] || return 1
-    printf '3.6.3\n%s\n' "$version" | sort -t. -k1,1n -k2,2n -k3,3n -c 2>/dev/null
+    printf '3.10.0\n%s\n' "$version" | sort -t. -k1,1n -k2,2n -k3,3n -c 2>/dev/null
 }
 
 checksum() {
@@ -35,7 +35,7 @@ fetch() {
     home=${MAVEN_USER_HOME:-$HOME/.m2}/wrapper/dists/${archive%-bin.tar.gz}
     maven=$home/bin/mvn
     [ -x "$maven" ] && return
-    say "no Maven 3.6.3 or later installed: fetching $archive"
+    say "no Maven 3.10 or later installed: fetching $archive"
     mkdir -p "${home%/*}"
     work=$(mktemp -d "${home%/*}/fetch.XXXXXX")
     trap 'rm -rf "$work"' EXIT
@@ -55,7 +55,4 @@ maven=$(command -v mvn 2>/dev/null || true)
 if [ -z "$maven" ] || ! recent_enough "$maven"; then
     fetch
 fi
-arguments=${MAVEN_ARGS:-}   # read by Maven itself only from 3.9 on
-unset MAVEN_ARGS
-# shellcheck disable=SC2086
-exec "$maven" $arguments "$@"
+exec "$maven" "$@"

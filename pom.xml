@@ -55,9 +55,9 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <netty.version>4.2.22.Final</netty.version>
-    <jackson.version>2.22.4</jackson.version>
-    <jackson3.version>3.1.10</jackson3.version>
-    <re2j.version>1.8</re2j.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jackson3.version>3.3.1</jackson3.version>
+    <re2j.version>1.9</re2j.version>
     <snowball.version>1.3.0.581.1</snowball.version>
     <commons-codec.version>1.23.0</commons-codec.version>
     <spring-data-redis.version>4.2.1</spring-data-redis.version>
@@ -67,30 +67,30 @@
     <logback.version>1.6.10</logback.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <!-- Granary calls C functions in the native libraries of these two: compare their signatures when you update them. -->
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <lz4-java.version>1.17.1</lz4-java.version>
     <uplot.version>1.6.30</uplot.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jedis.version>8.0.2</jedis.version>
-    <kubernetes-model.version>7.9.1</kubernetes-model.version>
-    <snakeyaml.version>2.6</snakeyaml.version>
+    <kubernetes-model.version>8.0.0</kubernetes-model.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <mariadb-client.version>3.5.11</mariadb-client.version>
-    <mysql-connector.version>9.1.0</mysql-connector.version>
+    <mariadb-client.version>4.0.0</mariadb-client.version>
+    <mysql-connector.version>26.10.0</mysql-connector.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <lettuce.version>7.7.0.RELEASE</lettuce.version>
-    <selenium.version>4.53.0</selenium.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <selenium.version>4.55.0</selenium.version>
     <redisson.version>4.8.0</redisson.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring.version>7.1.1</spring.version>
     <spring-session.version>4.2.0</spring-session.version>
 
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone.version>2.53.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
 
     <!-- What every JVM that runs Granary code is started with; the launchers in bin/ pass the same. -->
@@ -448,17 +448,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -486,7 +486,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{granary.test.agent} ${granary.jvm} ${granary.test.options} ${granary.test.memory} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
             <forkCount>${granary.test.forks}</forkCount>
@@ -507,8 +507,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <!-- Later versions write the Java that runs Maven into each manifest, also without the default entries. -->
-          <version>3.3.0</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <addMavenDescriptor>false</addMavenDescriptor>
@@ -531,7 +530,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -546,7 +545,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -554,14 +553,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>build-rules</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.6.3,)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10.0,)</version></requireMavenVersion>
                 <requirePluginVersions/>
                 <banDuplicatePomDependencyVersions/>
                 <requireUpperBoundDeps/>
@@ -731,7 +730,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>properties-maven-plugin</artifactId>
-            <version>1.3.1</version>
+            <version>1.5.0</version>
             <executions>
               <execution>
                 <id>released-classes</id>
@@ -871,7 +870,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>
@@ -927,7 +926,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.14</version>
+            <version>0.8.16</version>
             <executions>
               <execution>
                 <goals><goal>prepare-agent</goal><goal>report</goal></goals>

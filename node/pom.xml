@@ -161,7 +161,7 @@
         <!-- Writes the version of the project into Version.java. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>templating-maven-plugin</artifactId>
-        <version>3.1.0</version>
+        <version>3.2.0</version>
         <executions>
           <execution>
             <id>version</id>
