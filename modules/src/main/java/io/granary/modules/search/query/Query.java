@@ -53,7 +53,7 @@ public sealed interface Query {
                 return List.of();
             }
         }
-        return words;
+        return List.copyOf(words);
     }
 
     /** All documents: {@code *}. */
