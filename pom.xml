@@ -187,6 +187,10 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
+        <!-- Annotations that only the compiler reads. -->
+        <exclusions>
+          <exclusion><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

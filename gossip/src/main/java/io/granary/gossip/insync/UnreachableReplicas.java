@@ -7,6 +7,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -114,6 +115,6 @@ final class UnreachableReplicas {
                 all.put(node.id, Unreachable.SILENT);
             }
         });
-        return all;
+        return Collections.unmodifiableMap(all);
     }
 }

@@ -286,14 +286,11 @@ public final class Gossip {
     }
 
     private void onRequest(long requestId, OperatorRequest request) {
-        if (request instanceof OperatorRequest.HandOverStep step) {
-            handOver.onRequest(requestId, step);
-        } else if (request instanceof OperatorRequest.SetVoters set) {
-            voters.onRequest(requestId, set);
-        } else if (request instanceof OperatorRequest.BumpEpoch && bumpRequests.needMajority()) {
-            bumpRequests.bump(requestId);
-        } else {
-            operators.onRequest(requestId, request);
+        switch (request) {
+            case OperatorRequest.HandOverStep step -> handOver.onRequest(requestId, step);
+            case OperatorRequest.SetVoters set -> voters.onRequest(requestId, set);
+            case OperatorRequest.BumpEpoch _ when bumpRequests.needMajority() -> bumpRequests.bump(requestId);
+            default -> operators.onRequest(requestId, request);
         }
     }
 

@@ -10,6 +10,7 @@ import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -107,7 +108,7 @@ public final class Reclaims {
         });
         found.replaceAll((_, slots) -> slots.minus(grants.reservedAgainst(state.myself)));
         found.values().removeIf(SlotSet::isEmpty);
-        return found;
+        return Collections.unmodifiableMap(found);
     }
 
     /** Pings the primaries that may claim a suspected slot, and returns whether all have replied. */

@@ -5,6 +5,7 @@ import io.granary.gossip.Intact;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -169,7 +170,7 @@ public final class KnownRecords {
             Stream.of(state.myself.shard(), receiver.shard()).distinct().map(records::get).filter(Objects::nonNull)
                     .forEach(extensions::add);
         }
-        return extensions;
+        return Collections.unmodifiableList(extensions);
     }
 
     // -- the copies

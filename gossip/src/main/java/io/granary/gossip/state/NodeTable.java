@@ -83,6 +83,6 @@ final class NodeTable {
                 found.add(node);
             }
         }
-        return found;
+        return Collections.unmodifiableList(found);
     }
 }

@@ -203,28 +203,31 @@ final class Execution {
         if (outcome == Outcome.REDIRECTED && caller.standalone()) {
             return false;
         }
-        if (outcome == Outcome.REFUSED) {
-            boolean answered = refusals.reject(caller, unit, refusalByRole(caller), false);
-            time.lap();
-            if (!answered) {
-                return false;
-            }
-        } else if (outcome == Outcome.ANSWERED) {
-            time.lap();
-        } else if (outcome == Outcome.RAN) {
-            if (!unit.locksItsSlot()) {
-                completeUnlocked(mark);
-                if (unit.isTransaction()) {
-                    reports.transactionEnded(caller, unit);
+        switch (outcome) {
+            case REFUSED -> {
+                boolean answered = refusals.reject(caller, unit, refusalByRole(caller), false);
+                time.lap();
+                if (!answered) {
+                    return false;
                 }
             }
-            finish(caller, unit, reply.errors() - errors - locked.errorsInside(), mark);
-            if (sources != null && !caller.trusted() && client(caller).suspension().preparation() != null) {
-                sources.awaitSource(client(caller), replies, services.lease().term());
+            case ANSWERED -> time.lap();
+            case RAN -> {
+                if (!unit.locksItsSlot()) {
+                    completeUnlocked(mark);
+                    if (unit.isTransaction()) {
+                        reports.transactionEnded(caller, unit);
+                    }
+                }
+                finish(caller, unit, reply.errors() - errors - locked.errorsInside(), mark);
+                if (sources != null && !caller.trusted() && client(caller).suspension().preparation() != null) {
+                    sources.awaitSource(client(caller), replies, services.lease().term());
+                }
             }
-        } else {
-            reports.rejected(unit.command());
-            time.lap();
+            default -> {
+                reports.rejected(unit.command());
+                time.lap();
+            }
         }
         refreshClockAndSettings(caller, unit.command());
         return true;

@@ -16,6 +16,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -155,7 +156,7 @@ public final class WokenExecution {
         List<ByteBuf> chunks = new ArrayList<>(1);
         replies.drain(chunks::add);
         replies.reuse();
-        return chunks;
+        return Collections.unmodifiableList(chunks);
     }
 
     /** Frees the buffer for replies. */

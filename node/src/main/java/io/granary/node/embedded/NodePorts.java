@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -95,7 +96,7 @@ public final class NodePorts {
             for (int block = first; block < first + blocks; block++) {
                 sockets.add(listen(CLAIMS + block));
             }
-            return sockets;
+            return Collections.unmodifiableList(sockets);
         } catch (IOException _) {
             sockets.forEach(NodePorts::close);
             return List.of();

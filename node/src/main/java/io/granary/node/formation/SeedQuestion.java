@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
                 values.put(name.text(), value.text());
             }
         }
-        return values;
+        return Collections.unmodifiableMap(values);
     }
 
     /** The time until the deadline, in milliseconds. */

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.resp.RequestEncoder;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,7 @@ final class TargetFacts {
             while (lines.getFirst().startsWith("#") && !lines.getLast().isEmpty() && lines.size() < LINES_MAX) {
                 lines.add(target.readLine(timeoutMs));
             }
-            return lines;
+            return Collections.unmodifiableList(lines);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.tls;
 import io.granary.node.config.Configuration;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,6 @@ record TlsSettings(
                     .findFirst().orElseThrow(() -> new TlsFailure("Invalid tls-protocols specified. "
                             + "Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.")));
         }
-        return chosen;
+        return Collections.unmodifiableList(chosen);
     }
 }

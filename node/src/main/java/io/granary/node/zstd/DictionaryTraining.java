@@ -24,6 +24,8 @@ public final class DictionaryTraining {
 
     private static final int SAMPLE_PER_DICTIONARY = 16;
     private static final int DICTIONARY_BYTES_MIN = 1 << 10;
+    /** The compression level for which Zstandard tunes a dictionary by default. */
+    private static final int DEFAULT_LEVEL = 3;
     /** The trainer of Zstandard needs several values, each longer than its runs. */
     private static final int VALUES_MIN = 16;
     private static final int VALUE_BYTES_MIN = 16;
@@ -53,7 +55,8 @@ public final class DictionaryTraining {
             MemorySegment sizes = arena.allocateFrom(ValueLayout.JAVA_LONG, IntStream.of(lengths).asLongStream().toArray());
             MemorySegment out =
                     arena.allocate(Math.clamp(joined.byteSize() / SAMPLE_PER_DICTIONARY, DICTIONARY_BYTES_MIN, DICTIONARY_BYTES));
-            long length = ZstdLibrary.Call.TRAIN.with(out.address(), out.byteSize(), joined.address(), sizes.address(), lengths.length);
+            long length = ZstdLibrary.Call.TRAIN.with(
+                    out.address(), out.byteSize(), joined.address(), sizes.address(), lengths.length, DEFAULT_LEVEL);
             return out.asSlice(0, Math.max(0, length)).toArray(ValueLayout.JAVA_BYTE);
         }
     }

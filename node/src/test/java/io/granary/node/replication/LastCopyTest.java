@@ -413,7 +413,7 @@ class LastCopyTest {
             try (Connection client = Connection.raw(primary.port())) {
                 client.request("SET", "k", "unacknowledged");
                 awaitValue(replica, "unacknowledged");
-                Pause.ms(i * NOTICE_MS);
+                Pause.ms((long) i * NOTICE_MS);
                 primary.losePower(ThreadLocalRandom.current());
             }
             if (i == 1) {

@@ -36,15 +36,16 @@ final class Lz4Decoder implements Decoder {
         require(expected != Field.NONE || !input.hasRemaining(), "bytes follow the frame");
         while (expected != Field.NONE && gather(input)) {
             MemorySegment bytes = MemorySegment.ofBuffer(field.duplicate().flip());
-            if (expected == Field.HEADER) {
-                header(bytes);
-            } else if (expected == Field.LENGTH) {
-                length(bytes.get(INT, 0));
-            } else if (expected == Field.BLOCK) {
-                return block(bytes).asByteBuffer();
-            } else {
-                require(bytes.get(INT, 0) == checksum.value(), "wrong content checksum");
-                expect(Field.NONE, 0);
+            switch (expected) {
+                case HEADER -> header(bytes);
+                case LENGTH -> length(bytes.get(INT, 0));
+                case BLOCK -> {
+                    return block(bytes).asByteBuffer();
+                }
+                default -> {
+                    require(bytes.get(INT, 0) == checksum.value(), "wrong content checksum");
+                    expect(Field.NONE, 0);
+                }
             }
         }
         return field.slice(0, 0);

@@ -18,10 +18,10 @@ final class ZstdDecoder implements Decoder {
     private static final int WINDOW_TOO_LARGE = 16;
     private static final int WRONG_CHECKSUM = 22;
 
-    private static final MemorySegment CREATE = NativeLibrary.zstd().find("ZSTD_createDCtx");
-    private static final MemorySegment SET = NativeLibrary.zstd().find("ZSTD_DCtx_setParameter");
-    private static final MemorySegment DECOMPRESS = NativeLibrary.zstd().find("ZSTD_decompressStream_simpleArgs");
-    private static final MemorySegment FREE = NativeLibrary.zstd().find("ZSTD_freeDCtx");
+    private static final MemorySegment CREATE = NativeLibrary.zstd().find("zstd_java_createDCtx");
+    private static final MemorySegment SET = NativeLibrary.zstd().find("zstd_java_DCtx_setParameter");
+    private static final MemorySegment DECOMPRESS = NativeLibrary.zstd().find("zstd_java_decompressStream_simpleArgs");
+    private static final MemorySegment FREE = NativeLibrary.zstd().find("zstd_java_freeDCtx");
 
     private final Arena arena = Arena.ofShared();
     private final MemorySegment output = arena.allocate(Encoder.BLOCK_BYTES);

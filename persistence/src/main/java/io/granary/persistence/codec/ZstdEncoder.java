@@ -19,10 +19,10 @@ final class ZstdEncoder implements Encoder {
     private static final int FLUSH = 1;
     private static final int END = 2;
 
-    private static final MemorySegment CREATE = NativeLibrary.zstd().find("ZSTD_createCCtx");
-    private static final MemorySegment SET = NativeLibrary.zstd().find("ZSTD_CCtx_setParameter");
-    private static final MemorySegment COMPRESS = NativeLibrary.zstd().find("ZSTD_compressStream2_simpleArgs");
-    private static final MemorySegment FREE = NativeLibrary.zstd().find("ZSTD_freeCCtx");
+    private static final MemorySegment CREATE = NativeLibrary.zstd().find("zstd_java_createCCtx");
+    private static final MemorySegment SET = NativeLibrary.zstd().find("zstd_java_CCtx_setParameter");
+    private static final MemorySegment COMPRESS = NativeLibrary.zstd().find("zstd_java_compressStream2_simpleArgs");
+    private static final MemorySegment FREE = NativeLibrary.zstd().find("zstd_java_freeCCtx");
 
     private final Arena arena = Arena.ofShared();
     private final MemorySegment output = arena.allocate(OUTPUT_BYTES);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.PrimitiveIterator;
 import java.util.stream.Collectors;
@@ -100,6 +101,6 @@ public final class SharedPorts {
         List<String> words = new ArrayList<>(List.of("--standalone-port"));
         ports.forEach(port -> words.add(Integer.toString(port)));
         words.addAll(List.of("--standalone-port-shared", "yes"));
-        return words;
+        return Collections.unmodifiableList(words);
     }
 }

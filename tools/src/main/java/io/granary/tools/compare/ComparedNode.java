@@ -10,6 +10,7 @@ import io.granary.tools.cluster.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,7 @@ final class ComparedNode implements AutoCloseable {
             String name = new String(((Frame.Bulk) reply.get(i + 2)).bytes(), StandardCharsets.ISO_8859_1);
             keys.add(new Key(Integer.parseInt(reply.get(i).text()), Integer.parseInt(reply.get(i + 1).text()), name));
         }
-        return keys;
+        return Collections.unmodifiableList(keys);
     }
 
     void expect(long token, long largestBytes, List<Key> keys) throws IOException {

@@ -5,6 +5,7 @@ import io.granary.tools.continuous.Moment.Share;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +79,7 @@ final class AwaitedMoments {
             (hasAll(search, moment) ? arrived : missed).add(moment);
         }
         over.clear();
-        return arrived;
+        return Collections.unmodifiableList(arrived);
     }
 
     private static boolean hasAll(LogSearch search, Moment moment) throws IOException {

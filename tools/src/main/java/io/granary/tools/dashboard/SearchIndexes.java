@@ -7,6 +7,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ record SearchIndexes(Access access, Supplier<Picture> picture) implements Route 
                     indexes.add(index(name, Replies.map(connection.call("FT.INFO", ((Frame.Bulk) name).bytes()))));
                 }
                 indexes.sort(Comparator.comparing(Index::name));
-                return indexes;
+                return Collections.unmodifiableList(indexes);
             } catch (ErrorReply _) {
                 // a server without searches, or an index that was deleted meanwhile
             }

@@ -119,7 +119,7 @@ public final class UpstreamCheck {
             for (Frame module : server.call("MODULE", "LIST").items()) {
                 names.add(module.items().get(1).text().toLowerCase(Locale.ROOT));
             }
-            return names;
+            return Collections.unmodifiableList(names);
         } catch (ErrorReply _) {
             return List.of();   // a server before Redis 4, or a user who may not ask
         }

@@ -49,7 +49,7 @@ class DashboardTest {
 
         assertThat(now.get("slots").asInt()).isEqualTo(16384);
         assertThat(now.get("problems")).isEmpty();
-        assertThat(now.get("promise").asText()).isEqualTo("none; a failover can lose the last writes");
+        assertThat(now.get("promise").asText()).isEqualTo("linearizable; each write is on two nodes, in memory only");
         JsonNode replica = now.get("nodes").get(1);
         assertThat(replica.get("primary").asText()).isEqualTo(now.get("nodes").get(0).get("id").asText());
     }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -134,7 +135,7 @@ final class DifferentialOracle {
                 slots.removeAll(plan.fullCoverage() ? cluster.slots() : cluster.slotsOf(shard));
             });
         }
-        return reasons;
+        return Collections.unmodifiableList(reasons);
     }
 
     private static void requireService(CountingCluster cluster, Collection<Integer> slots, int timeoutMs) {

@@ -18,6 +18,7 @@ import io.granary.sources.SourceKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -172,7 +173,7 @@ final class ChangeWriter {
             latestSlot = slot;
             bytes += more.stream().mapToLong(entry -> entry.encoded().length).sum();
         }
-        return batch;
+        return Collections.unmodifiableList(batch);
     }
 
     private List<Entry> collectPostponed(BackgroundCommands commands) {
@@ -205,7 +206,7 @@ final class ChangeWriter {
                 postponed.remove(each.key());
             }
         }
-        return batch;
+        return Collections.unmodifiableList(batch);
     }
 
     /**

@@ -12,6 +12,7 @@ import io.granary.tools.cluster.InfoText;
 import io.granary.tools.sites.Site;
 import io.granary.tools.sites.plays.Ledger.Answer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -188,7 +189,7 @@ final class Applications {
         if (replies.size() > requests.size()) {
             replies.addAll(infoOfOwner(client));
         }
-        return replies;
+        return Collections.unmodifiableList(replies);
     }
 
     /** Empty if the node does not own the standalone server. Then it passes requests on, and the owner may have another role. */
