@@ -355,7 +355,9 @@ public final class Shards {
         Request own = InternalRequests.of(question.request);
         ConfirmedReads confirmed = reads.get();
         int term = confirmed.term();
-        boolean waits = confirmed.applies(local.writes(own));
+        ClusterView now = view.get();
+        // a replica answers only in place of Redis or Valkey, and has no lease
+        boolean waits = confirmed.applies(local.writes(own)) && (now == null || now.myself().isPrimary());
         local.search(own, wanted, question.note, reply -> {
             try {
                 answer.complete(decode(reply, question));

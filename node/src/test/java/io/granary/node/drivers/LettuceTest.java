@@ -185,7 +185,7 @@ class LettuceTest {
     @Test
     void theClientIntroducesItselfInResp3() {
         assertThat(connection.getConnection("127.0.0.1", cluster.node(0).port()).sync().clientList())
-                .contains(" resp=3 ").contains("lib-name=Lettuce lib-ver=7.7");
+                .contains(" resp=3 ").contains("lib-name=Lettuce lib-ver=7.9");
     }
 
     @Test

@@ -79,7 +79,8 @@ class HandedOverKeysTest {
 
     @Simulated
     void theShardOfTheTargetSavesOnceAfterSeveralMoves() throws IOException {
-        start(1, "--save", "3600 1");
+        // with the promise, the target would wait for its replica at the end
+        start(1, "--save", "3600 1", "--cluster-promise", "off");
         JvmNode replica = node(16000, 1);
         // a replica also saves after its full sync
         await().until(() -> Files.exists(file(replica, "dump.rdb")));

@@ -149,7 +149,7 @@ class ProtocolSweepTest {
         start();
         JvmNode second = cluster.newReplica("N", p1);
         sweep(p1, r1, second)
-                .step("the snapshots are slow", () -> p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "2000"))
+                .step("the snapshots are slow", () -> p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "6000"))
                 .step("R1 loses its history", () -> r1.accepts("DEBUG", "CHANGE-REPL-ID"))
                 .step("R1 connects again", () -> r1.ask("CLIENT", "KILL", "TYPE", "master").equals("1"))
                 .step("the snapshot runs", () -> !p1.ask("INFO", "persistence").contains("current_save_keys_processed:0"))

@@ -286,7 +286,8 @@ public final class WriteQuorumGate implements QuorumContext {
             boolean outstanding = serves && (link == null || offset < end || link.lagSeconds() >= SILENT_SECONDS);
             Unreachable bus = state.unreachable().get(replica);
             boolean gone = link == null ? bus == Unreachable.REFUSES : link.terms().leaving();
-            confirmations.update(replica, offset, outstanding, gone, bus != null);
+            // a refusal may be left over from an outage of this primary, and a connected replica disproves it
+            confirmations.update(replica, offset, outstanding, gone, link == null ? bus != null : bus == Unreachable.SILENT);
         }
     }
 
