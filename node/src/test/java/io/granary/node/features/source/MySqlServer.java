@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** MariaDB or MySQL. Their servers differ in the way in which the files of a new one are made. */
 final class MySqlServer extends DatabaseServer {
 
+    static final String WITHOUT_TLS = "?sslMode=disable";
+
     /** The longest statement that the server takes. */
     static final int PACKET_BYTES = 1 << 20;
 
@@ -120,6 +122,7 @@ final class MySqlServer extends DatabaseServer {
 
     @Override
     String url(int ofPort) {
-        return scheme + "://127.0.0.1:" + ofPort + "/shop";
+        // MariaDB's driver demands TLS by default
+        return scheme + "://127.0.0.1:" + ofPort + "/shop" + (scheme.equals("jdbc:mariadb") ? WITHOUT_TLS : "");
     }
 }

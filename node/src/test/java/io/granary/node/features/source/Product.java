@@ -42,7 +42,8 @@ enum Product {
     /** The URL of the database behind a port: that of the server, or of a proxy. */
     String url(int port) {
         String url = server().url(port);
-        return this == MARIADB_WITH_DRIVER_OF_MYSQL ? url.replace("jdbc:mariadb:", "jdbc:mysql:") : url;
+        return this == MARIADB_WITH_DRIVER_OF_MYSQL ? url.replace("jdbc:mariadb:", "jdbc:mysql:").replace(MySqlServer.WITHOUT_TLS, "")
+                : url;
     }
 
     /** The name of the database to which its driver belongs. */
