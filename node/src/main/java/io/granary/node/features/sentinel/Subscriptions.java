@@ -68,20 +68,25 @@ final class Subscriptions {
 
     /** Writes the messages that tell the client of an event. */
     void publish(Announcements.Event event, ReplyWriter reply) {
+        if (event.welcomesSentinel() && isLettuce()) {
+            return;
+        }
         if (channels.contains(event.channel())) {
             push(reply, "message", event.channel(), event.message());
         }
-        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(event.channel()) && !endsLettuce(pattern, event))
+        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(event.channel()))
                 .forEach(pattern -> push(reply, "pmessage", pattern, event.channel(), event.message()));
     }
 
     /**
-     * Lettuce subscribes to {@code *}. After such an event, it connects to those of its Sentinels that it has never reached. If none of
-     * them answers, it ends all its subscriptions, and misses each later failover ({@code SentinelTopologyRefresh} in Lettuce 7.7). A node
-     * that was removed or has not joined is enough for that. node-redis needs the events, and subscribes to them by their names.
+     * After an event that welcomes a Sentinel, Lettuce connects to those of its Sentinels that it has never reached. If none of them
+     * answers, it ends all its subscriptions, and misses each later failover ({@code SentinelTopologyRefresh}). A node that was removed or
+     * has not joined is enough for that. node-redis needs these events.
+     *
+     * <p>Lettuce 7.7 subscribes to {@code *}. Version 7.9 names its channels, among them one on which no Sentinel publishes.
      */
-    private static boolean endsLettuce(String pattern, Announcements.Event event) {
-        return pattern.equals("*") && event.welcomesSentinel();
+    private boolean isLettuce() {
+        return patterns.contains("*") || channels.contains("failover-end");
     }
 
     private static void push(ReplyWriter reply, String... words) {
