@@ -31,6 +31,9 @@ class LoopAllocationTest {
     /** An object has at least 16 bytes. So if a request allocates less than this on average, it creates no object. */
     private static final double NO_OBJECT = 2;
 
+    /** What a batch of replies allocates while it waits for the append-only file, whatever its length. */
+    private static final double WITHHELD_BATCH_BYTES = 200;
+
     /** The event loop also allocates memory without requests. This is the rate before the optimizing compiler has run. */
     private static final int CHORES_BYTES_PER_SECOND = 20_000;
 
@@ -43,7 +46,7 @@ class LoopAllocationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "GET, 1, defaults", "GET, 50, defaults", "SET, 1, defaults", "SET, 50, defaults", "SET, 50, groups",
+        "GET, 1, defaults", "GET, 50, defaults", "SET, 50, defaults", "SET, 1, no file", "SET, 50, no file", "SET, 50, groups",
         "GET, 50, compression", "SET, 50, compression"})
     void readsAndOverwritesMakeNoObjects(String command, int pipeline, String feature) throws IOException {
         String[] request = command.equals("GET") ? new String[] {"GET", "key"} : new String[] {"SET", "key", VALUE};
@@ -51,9 +54,10 @@ class LoopAllocationTest {
         byte[] requests = repeated(RequestEncoder.encode(request), pipeline);
         Set<Thread> others = eventLoops();
         String[] options = switch (feature) {
-            case "groups" -> new String[] {"--io-threads", "1", "--maxmemory", "1gb",
+            case "groups" -> new String[] {"--io-threads", "1", "--appendonly", "no", "--maxmemory", "1gb",
                 "--memory-group", "queue pattern bull:* reserve 1mb ; cache pattern k* limit 500mb policy allkeys-lru"};
-            case "compression" -> new String[] {"--io-threads", "1", "--compression", "yes"};
+            case "compression" -> new String[] {"--io-threads", "1", "--appendonly", "no", "--compression", "yes"};
+            case "no file" -> new String[] {"--io-threads", "1", "--appendonly", "no"};
             default -> new String[] {"--io-threads", "1"};
         };
         try (TestNode node = TestNode.start(options);
@@ -67,15 +71,16 @@ class LoopAllocationTest {
             loops.removeAll(others);
             assertThat(loops).hasSize(1);
             long loop = loops.iterator().next().threadId();
+            double most = NO_OBJECT + (command.equals("SET") && feature.equals("defaults") ? WITHHELD_BATCH_BYTES / pipeline : 0);
             double least = Double.MAX_VALUE;
-            for (int round = 0; round < ROUNDS_MAX && least >= NO_OBJECT; round++) {
+            for (int round = 0; round < ROUNDS_MAX && least >= most; round++) {
                 long before = threads.getThreadAllocatedBytes(loop);
                 long start = System.nanoTime();
                 exchange(socket, requests, new byte[reply.length * pipeline], REQUESTS / pipeline);
                 double chores = CHORES_BYTES_PER_SECOND * ((System.nanoTime() - start) / 1e9);
                 least = Math.min(least, (threads.getThreadAllocatedBytes(loop) - before - chores) / REQUESTS);
             }
-            assertThat(least).as("bytes allocated per %s, %d at once, with %s", command, pipeline, feature).isLessThan(NO_OBJECT);
+            assertThat(least).as("bytes allocated per %s, %d at once, with %s", command, pipeline, feature).isLessThan(most);
         }
     }
 
