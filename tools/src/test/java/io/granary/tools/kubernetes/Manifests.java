@@ -1,5 +1,8 @@
 package io.granary.tools.kubernetes;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -7,11 +10,13 @@ import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -62,11 +67,20 @@ record Manifests(List<Object> objects) {
 
     private static final ObjectMapper STRICT = JsonMapper.builder()
             .annotationIntrospector(new WithoutUnknownFields())
+            .addModule(new SimpleModule().addDeserializer(Quantity.class, new QuantityReader()))
             // YAML reads an unquoted "yes" as a boolean, and Kubernetes accepts none as a text
             .withCoercionConfig(LogicalType.Textual, config -> List.of(
                     CoercionInputShape.Boolean, CoercionInputShape.Integer, CoercionInputShape.Float).forEach(
                     shape -> config.setCoercion(shape, CoercionAction.Fail)))
             .build();
+
+    /** A quantity may be a text or a number. The model's own reader is for Jackson 3. */
+    private static final class QuantityReader extends JsonDeserializer<Quantity> {
+        @Override
+        public Quantity deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            return new Quantity(parser.getText());
+        }
+    }
 
     /** The classes of the model keep unknown fields in a map, so Jackson would not report them. */
     private static final class WithoutUnknownFields extends JacksonAnnotationIntrospector {
