@@ -42,9 +42,6 @@ x-node: &node
     - "1"
     - --maxmemory
     - auto
-    # A failover repeats a popped job instead of losing it.
-    - --pop-delivery
-    - at-least-once
     - --standalone-port
     - "6379"
     - --sentinel-port

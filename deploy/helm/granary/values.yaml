@@ -1,7 +1,7 @@
 # The reference for all values. docs/operating/kubernetes.md is the manual.
 
 # cache:       one pod without cluster mode or persistence, which evicts keys. A restart empties it.
-# three-nodes: one primary and two replicas, with Sentinel ports and at-least-once pops.
+# three-nodes: one primary and two replicas, with Sentinel ports.
 # sharded:     three shards with one replica each.
 shape: three-nodes
 # These two override the numbers of three-nodes and sharded. The cluster has shards * (1 + replicasEach) pods.

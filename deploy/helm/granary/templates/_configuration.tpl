@@ -18,10 +18,6 @@ maxmemory-policy noeviction
 # The server's defaults. A pod of 0.7.0 can read this file during an upgrade, and would otherwise ignore its append-only file.
 appendonly yes
 appendfsync always
-{{- if eq .Values.shape "three-nodes" }}
-# A failover repeats a popped job instead of losing it.
-pop-delivery at-least-once
-{{- end }}
 
 cluster-enabled yes
 cluster-node-timeout {{ int .Values.nodeTimeoutMs }}

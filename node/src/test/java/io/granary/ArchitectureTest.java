@@ -81,7 +81,7 @@ class ArchitectureTest {
             "java.time.format.DateTimeFormatter", "java.math.BigDecimal", "java.math.BigInteger", "java.math.MathContext",
             "java.lang.Class", "java.lang.invoke.VarHandle", "java.lang.invoke.MethodHandle", "java.lang.foreign.Linker",
             "java.lang.foreign.MemoryLayout", "java.lang.foreign.StructLayout", "java.lang.foreign.MemorySegment",
-            "org.slf4j.Logger", "io.netty.util.AttributeKey", "java.lang.ScopedValue");
+            "org.slf4j.Logger", "io.netty.util.AttributeKey", "io.netty.channel.unix.RawUnixChannelOption", "java.lang.ScopedValue");
 
     private JavaClasses granary;
 

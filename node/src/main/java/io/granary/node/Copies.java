@@ -36,7 +36,6 @@ record Copies(
                         keyspace, clients.scripting().functions(), node::allocator, storage.memoryGuard()::policy, clock, base.faults(),
                         Observability.demand(node::observability), storage.sourceVersion(), storage.spools(), timer, configuration),
                 base.surroundings().disk(), log, configuration, () -> node.observability().changes(), storage::replicationPoint);
-        persistence.snapshots().waitFor(storage.history()::awaitHolds);
         ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log, base.threads());
         HistoryIds ids = new HistoryIds(base.names(), peers::view, () -> storage.history().ids().id());
         Replication replication = new Replication(

@@ -16,6 +16,7 @@ import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ObservedCalls;
+import io.granary.node.dispatch.Redelivery;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.http.Liveness;
 import io.granary.node.http.MetricsPort;
@@ -94,6 +95,7 @@ public final class Node implements Server {
     private final Observability observability;
     private final Housekeeping housekeeping;
     private final RegularTasks tasks;
+    private final Redelivery redelivery;
     private final ClientListener listener;
     private final MetricsPort metricsPort;
 
@@ -145,6 +147,9 @@ public final class Node implements Server {
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);
+        redelivery = new Redelivery(services, this::background, loops::afterNanos, loops::announceChanges, log);
+        storage.keyspace().deliveries().onDue(redelivery::tickSoon);
+        storage.pauseBarrier().pops(redelivery);
         metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration, base.threads());
     }
 
@@ -397,6 +402,9 @@ public final class Node implements Server {
         features.forEach(NodeFeature::afterLoad);
         condition.restrictions().set(Restriction.LOADING, false);
         tasks.start();
+        tasks.every(Redelivery.PERIOD_MS, "the redelivery of popped elements", redelivery::tick);
+        tasks.urgentWhile(redelivery::isUrgent);
+        tasks.onEnd(redelivery::close);
         copies.replication().start();
         peers.formation().start(() -> copies.replication().state().connected());
         if (base.clustered()) {

@@ -1,7 +1,6 @@
 package io.granary.node;
 
 import io.granary.node.aof.AppendOnlyFile;
-import io.granary.node.changes.UnitLog;
 import io.granary.node.cluster.FailoverBeforeShutdown;
 import io.granary.node.cluster.Succession;
 import io.granary.node.condition.BusyScripts;
@@ -49,7 +48,6 @@ final class ShutdownSequence {
     private final Succession succession;
     private final FailoverBeforeShutdown failover;
     private final LastReplies lastReplies;
-    private final UnitLog changes;
     /** The end of the wait for replicas, in the clock's nanoseconds. Valid only while {@link #waits} is set. */
     private long deadlineNanos;
     private volatile boolean waits;
@@ -59,7 +57,6 @@ final class ShutdownSequence {
     /** @param hasStandaloneClients whether clients use a standalone server that this node serves */
     ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients, LastReplies lastReplies) {
         this.lastReplies = lastReplies;
-        changes = node.storage().propagation();
         Foundation base = node.base();
         condition = base.condition();
         barrier = node.storage().pauseBarrier();
@@ -90,6 +87,7 @@ final class ShutdownSequence {
         barrier.await();
         long transfersEnd = clock.nanos() + TRANSFER_NANOS;
         barrier.awaitTransfers(() -> clock.nanos() - transfersEnd < 0);
+        barrier.settlePops();
         if (awaitReplicas(wish)) {
             if (shutdown.isFailed()) {
                 // The node has failed meanwhile. Its data may be wrong, so it must not overwrite the file.
@@ -130,17 +128,6 @@ final class ShutdownSequence {
         if (aofHasAllData && condition.replica() && !shutdown.isFailed()) {
             replication.close();
             var _ = appendOnlyFile.end();
-        }
-    }
-
-    /** The final snapshot must not lack a job whose reply is unsent. Returns false after an interrupt. */
-    private boolean awaitPops() {
-        try {
-            changes.awaitHolds();
-            return true;
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
         }
     }
 
@@ -232,7 +219,7 @@ final class ShutdownSequence {
             return true;
         }
         log.notice("Saving the final RDB snapshot before exiting.");
-        if (awaitPops() && saves.saveAtTheEnd()) {
+        if (saves.saveAtTheEnd()) {
             return true;
         }
         if (wish.saving() == Shutdown.Saving.BY_SAVE_POINTS && saves.hasYielded() && aofHasAllData) {

@@ -17,15 +17,19 @@ import org.jspecify.annotations.Nullable;
  * @param ownedSlots the slots that the writer owned as a whole, {@value io.granary.persistence.RdbOrigin#OWNED_SLOTS}; empty for none
  * @param storedMemoryBytes the memory of the data with compression, {@value io.granary.persistence.RdbOrigin#STORED_MEMORY}
  * @param compression the slots that compress their values in memory
+ * @param deliveries the encoded records of pops whose replies may not have arrived, {@value io.granary.persistence.RdbOrigin#DELIVERY}
  */
 public record RdbOrigin(
         String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase,
-        long sourceVersion, List<String> imports, String ownedSlots, long storedMemoryBytes, List<Compression.State> compression) {
+        long sourceVersion, List<String> imports, String ownedSlots, long storedMemoryBytes, List<Compression.State> compression,
+        List<byte[]> deliveries) {
 
     /** The name of an auxiliary field that other servers ignore. */
     public static final String SOURCE_VERSION = "granary-source-version";
     /** The name of a further such field, which may occur several times. */
     public static final String IMPORT = "granary-import";
+    /** The name of a further such field, which may occur several times. */
+    public static final String DELIVERY = "granary-delivery";
     /** The name of a further such field, with a text such as {@code 0-5460 7000}. */
     public static final String OWNED_SLOTS = "granary-slots";
 
@@ -36,10 +40,11 @@ public record RdbOrigin(
     /** The name of a further such field, which only a writer with compressed slots adds. */
     public static final String STORED_MEMORY = "granary-stored-mem";
 
-    /** The origin of data without changes for sources, imports, slots and compression. */
+    /** The origin of data without changes for sources, imports, slots, compression and deliveries. */
     public RdbOrigin(String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication,
             boolean aofBase) {
-        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of(), "", usedMemoryBytes, List.of());
+        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of(), "", usedMemoryBytes, List.of(),
+                List.of());
     }
 
     /**

@@ -150,7 +150,7 @@ class NodeListClientsTest {
     @Test
     void aReplicaCrashDisturbsNoClientAndAPrimaryCrashLosesNoJob(@TempDir Path directory) throws IOException {
         try (TestCluster cluster = TestCluster.start(ClusterPlan.of(1, 2, "--standalone-forwarding", "no", "--cluster-promise", "on",
-                "--appendonly", "yes", "--appendfsync", "always", "--pop-delivery", "at-least-once").withVoters())) {
+                "--appendonly", "yes", "--appendfsync", "always").withVoters())) {
             List<Integer> ports = SentinelPorts.open(cluster.nodes(), "standalone-port");
             int front = NodePorts.next();
             Path log = directory.resolve("haproxy.log");

@@ -103,7 +103,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         openNanos = clock.nanos();
         history.onDropped(this::dataReplaced);
         history.onMore(this::streamed);
-        history.forFiles().onAdvance(this::holdEnded);
         snapshots.onEnd(this::wake);
         order = new SaveOrder(folders, state, history, clock, this::hasNothingOlder);
         persistence.saves().orderBy(order);
@@ -135,14 +134,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private void dataReplaced() {
         state.dataReplaced();
         rewrites.abort();
-    }
-
-    /** Clients may wait for the part of the log that a pop has held back. */
-    private void holdEnded() {
-        ActiveAof now = active;
-        if (now != null) {
-            now.writer().unpark();
-        }
     }
 
     private void wake() {

@@ -106,7 +106,7 @@ final class LogCopy {
 
     /** Whether the log has unread bytes that may be written now. */
     boolean hasWritable() {
-        return log.forFiles().end() > from.offset();
+        return log.offset() > from.offset();
     }
 
     /** Whether the file contains the log up to this offset. */

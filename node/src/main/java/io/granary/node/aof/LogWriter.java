@@ -429,7 +429,7 @@ final class LogWriter implements AutoCloseable {
         // read this first, because a client appends its write before it begins to wait
         long waiting = waits.getAsLong();
         // the order matters: the end and the next file are set before the log grows beyond them
-        long to = Math.min(log.forFiles().end(), end.getAsLong());
+        long to = Math.min(log.offset(), end.getAsLong());
         LogCopy after = next;
         if (after != null) {
             to = Math.min(to, after.begin());

@@ -102,6 +102,11 @@ public final class Propagation implements UnitLog {
     }
 
     @Override
+    public boolean replicasHave(FeatureLevel level) {
+        return history.replicasHave(level);
+    }
+
+    @Override
     public boolean tracksChanges() {
         return history.tracksChanges();
     }
@@ -114,21 +119,6 @@ public final class Propagation implements UnitLog {
     @Override
     public long endOf(int slot, KeyHashes keys) {
         return history.endOf(slot, keys);
-    }
-
-    @Override
-    public Runnable hold(boolean alsoFromFiles) {
-        return history.hold(alsoFromFiles);
-    }
-
-    @Override
-    public boolean isHeld() {
-        return history.isHeld();
-    }
-
-    @Override
-    public void awaitHolds() throws InterruptedException {
-        history.awaitHolds();
     }
 
     @Override

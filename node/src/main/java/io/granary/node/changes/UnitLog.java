@@ -52,6 +52,11 @@ public interface UnitLog {
         // A log without replicas takes everything.
     }
 
+    /** Whether all present replicas have a level. Unlike {@link #require}, this does not keep later ones from reading the log. */
+    default boolean replicasHave(FeatureLevel level) {
+        return true;
+    }
+
     /** Whether replies may wait for the log. Only then are {@link #endOf} and the {@linkplain Effects#keys keys of units} of use. */
     default boolean tracksChanges() {
         return false;
@@ -68,26 +73,6 @@ public interface UnitLog {
     /** As {@link #endOf(int)}, for some keys of a slot. */
     default long endOf(int slot, KeyHashes keys) {
         return endOf(slot);
-    }
-
-    /**
-     * Keeps all that is appended from now on from the replicas, until the result runs. It may run more than once, on any thread.
-     *
-     * @param alsoFromFiles whether the append-only file and snapshots wait, too
-     */
-    default Runnable hold(boolean alsoFromFiles) {
-        // A log without readers has nothing to hold back.
-        return () -> { };
-    }
-
-    /** Waits for the end of the present holds that apply to files. Not for an event loop, or a thread that holds the lock of a slot. */
-    default void awaitHolds() throws InterruptedException {
-        // A log without readers has no holds.
-    }
-
-    /** Whether {@link #awaitHolds} would wait. */
-    default boolean isHeld() {
-        return false;
     }
 
     /** Tells the readers of the log that it has grown. Called once for many units, while no lock is held. */

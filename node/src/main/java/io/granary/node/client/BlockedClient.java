@@ -40,7 +40,7 @@ public final class BlockedClient {
         return begunNanos;
     }
 
-    boolean silent() {
+    public boolean silent() {
         return silent;
     }
 

@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,6 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private final ClientSums.Contribution contribution;
     private final UnfinishedRequest unfinished = new UnfinishedRequest();
     private final Pushes pushes = new Pushes(this);
-    private final PopReplies popReplies = new PopReplies(this);
     private final LastRequests lastRequests = new LastRequests(this);
     private final Relocation relocation = new Relocation(this);
 
@@ -51,6 +51,9 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private @Nullable SessionInput input;
     private @Nullable SessionOutput output;
     private @Nullable SessionReplies replies;
+    /** Null until the client pops an element. */
+    private @Nullable SessionDeliveries deliveries;
+    private @Nullable Receipts reportedReceipts;
     private volatile boolean closing;
     private boolean ended;
     private boolean closeAfterReply;
@@ -108,7 +111,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
      */
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        if (ctx.channel().unsafe().recvBufAllocHandle().lastBytesRead() < 0 && lastRequests.none()) {
+        boolean inputEnded = ctx.channel().unsafe().recvBufAllocHandle().lastBytesRead() < 0;
+        if (inputEnded && deliveries != null) {
+            deliveries.inputEnded();
+        }
+        if (inputEnded && lastRequests.none()) {
             closing = true;
             disconnect(true);
         }
@@ -117,6 +124,9 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (deliveries != null && (event == ChannelInputShutdownEvent.INSTANCE || event == SslCloseCompletionEvent.SUCCESS)) {
+            deliveries.inputEnded();
+        }
         if (event == ChannelInputShutdownEvent.INSTANCE && !closing) {
             lastRequests.inputEnded();
         }
@@ -143,7 +153,6 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         registry().remove(this);
         suspension.gone();
         suspension.discardProgress();
-        popReplies.release();
         if (follower() != null) {
             follower().gone();
         }
@@ -160,6 +169,9 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         registry().failed(this, cause);
+        if (deliveries != null) {
+            deliveries.flushed();
+        }
         if (cause instanceof IOException && lastRequests.needNoClient()) {
             context().close();
         } else {
@@ -178,8 +190,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
             follower().heard();
         }
         try {
+            if (deliveries != null) {
+                deliveries.requestsCame();
+            }
             input().take(read);
-            flush(!popReplies.holdsLog());
+            flush(true);
             input().checkBacklog();
         } catch (RuntimeException | Error fault) {
             fail(fault);
@@ -328,6 +343,9 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
      */
     private void disconnect(boolean inputEnded) {
         registry().remove(this);
+        if (deliveries != null && channel().eventLoop().inEventLoop() && deliveries.delaysClose(() -> disconnect(inputEnded))) {
+            return;
+        }
         if (inputEnded && profile().passedOn()) {
             onLoop(this::resetForwarder);
         } else {
@@ -419,9 +437,22 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return unfinished;
     }
 
-    /** The hold on the log for the client's pops. On the session's event loop. */
-    public PopReplies popReplies() {
-        return popReplies;
+    /** The replies to the client's pops. On the session's event loop. */
+    public SessionDeliveries deliveries() {
+        if (deliveries == null) {
+            deliveries = new SessionDeliveries(this, reportedReceipts);
+        }
+        return deliveries;
+    }
+
+    /** As {@link #deliveries}, but null if the client has never popped an element. */
+    @Nullable SessionDeliveries deliveriesIfAny() {
+        return deliveries;
+    }
+
+    /** Sets the receipts from the node that forwards this client, before its first request. */
+    public void reportedReceipts(Receipts receipts) {
+        reportedReceipts = receipts;
     }
 
     /** Sends the client messages that are not replies. */

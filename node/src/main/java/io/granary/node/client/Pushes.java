@@ -69,7 +69,7 @@ public final class Pushes {
         }
         session.active();
         ByteBuf copy = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
-        context.writeAndFlush(copy, context.voidPromise());
+        session.output().send(copy);
         session.replies().checkSockets(bytes.length);
         session.contribution().countOutput();
     }

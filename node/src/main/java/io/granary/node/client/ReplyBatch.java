@@ -22,8 +22,6 @@ public final class ReplyBatch {
     private boolean effects;
     /** Whether the replies may have to wait: until they are confirmed, or because they show changes that are not in the file. */
     private boolean waits;
-    /** Whether the replies wait for nothing, because all of them answer pops with {@code pop-delivery at-least-once}. */
-    private boolean immediate;
     /** Whether the lease was valid when the batch began. */
     private boolean leased;
     /** The term of the lease in which the requests ran. */
@@ -65,7 +63,6 @@ public final class ReplyBatch {
         beyondFlushes = false;
         effects = false;
         waits = false;
-        immediate = false;
         leased = false;
         loggedTo = 0;
     }
@@ -103,15 +100,6 @@ public final class ReplyBatch {
         beyondFlushes = true;
         waits = true;
         logged(offset);
-    }
-
-    /** Sets whether the replies are sent without confirmation. The batch must have no reply that needs one. */
-    public void immediate(boolean on) {
-        immediate = on;
-    }
-
-    public boolean isImmediate() {
-        return immediate;
     }
 
     /** A request may have had an effect, although it is no write. */
@@ -173,7 +161,7 @@ public final class ReplyBatch {
 
     /** Whether the replies must be withheld. */
     boolean mustWait() {
-        return waits && !immediate && !(confirms ? gate.open(term, loggedTo, clock) : gate.isInFile(loggedTo));
+        return waits && !(confirms ? gate.open(term, loggedTo, clock) : gate.isInFile(loggedTo));
     }
 
     /** What releases the replies to writes. */

@@ -49,6 +49,7 @@ final class SessionOutput {
     private long overSoftLimitSince;
 
     private boolean socketLimited;
+    private long writtenBytes;
 
     SessionOutput(ChannelHandlerContext context, LoopBuffers buffers) {
         this.context = context;
@@ -66,6 +67,7 @@ final class SessionOutput {
 
     /** @param mayWait whether short replies may wait for the end of the event loop's turn */
     void send(ReplyBuffer replies, boolean mayWait) {
+        writtenBytes += replies.size();
         if (outlet != null && replies.size() <= GatheredReplies.REPLY_BYTES_MAX && waitingBytes() == 0) {
             buffers.gathered().add(outlet, replies, mayWait);
             return;
@@ -81,6 +83,7 @@ final class SessionOutput {
      * @param last whether no further push follows before that flush, and no lock is held
      */
     void write(ByteBuf push, boolean last) {
+        writtenBytes += push.readableBytes();
         if (last && outlet != null && push.readableBytes() <= GatheredReplies.REPLY_BYTES_MAX && waitingBytes() == 0) {
             buffers.gathered().add(outlet, push);
         } else {
@@ -90,10 +93,22 @@ final class SessionOutput {
 
     /** Sends the content of the event loop's reply buffer, followed by the chunks of replies that were withheld. */
     void send(ReplyBuffer replies, WithheldReplies withheld) {
+        writtenBytes += replies.size() + withheld.bytes() - withheld.head().length;
         replies.drain(toChannelCopied);
         replies.reuse();
         withheld.sendChunks(toChannel);
         context.flush();
+    }
+
+    /** Sends a push that belongs to this client alone. */
+    void send(ByteBuf push) {
+        writtenBytes += push.readableBytes();
+        context.writeAndFlush(push, context.voidPromise());
+    }
+
+    /** All bytes that were passed to the connection. A node that forwards the client counts the same. */
+    long writtenBytes() {
+        return writtenBytes;
     }
 
     /** Keeps the socket from taking megabytes that it cannot send. They count in a container, too. Bytes on their way stay unlimited. */

@@ -11,7 +11,7 @@ public final class SessionReplies {
     private final ClientSession session;
     private final SessionOutput output;
     private final LoopBuffers buffers;
-    /** Whether further requests wait until the socket has taken the replies: memory is low, or the next request is a pop. */
+    /** Whether further requests wait until the socket has taken the replies, because memory is low. */
     private boolean draining;
 
     SessionReplies(ClientSession session, SessionOutput output, LoopBuffers buffers) {
@@ -27,7 +27,7 @@ public final class SessionReplies {
      */
     void flush(boolean mayWait) {
         Suspension suspension = session.suspension();
-        PopReplies pops = session.popReplies();
+        SessionDeliveries pops = session.deliveriesIfAny();
         ReplyBuffer replies = buffers.replies();
         session.contribution().countState();
         if (session.lastRequests().disconnected()) {
@@ -37,19 +37,16 @@ public final class SessionReplies {
         boolean needVerdict = size > 0 && session.answers().mustWait();
         if (needVerdict || (size > 0 && suspension.withholds())) {
             session.withheld().add(replies, needVerdict);
-            pops.withheld();
             session.contribution().countState();
             session.answers().clear();
             return;
         }
         session.answers().clear();
-        if (size > 0) {
+        if (size > 0 && pops != null && pops.hasUnsent()) {
+            pops.release(pops.latest());
+            deliver(false);
+        } else if (size > 0) {
             deliver(mayWait);
-        }
-        if (pops.holdsLog() && suspension.withholds()) {
-            pops.withheld();
-        } else if (pops.holdsLog()) {
-            pops.sent();
         }
     }
 
@@ -61,6 +58,7 @@ public final class SessionReplies {
             sent(size);
         } else {
             replies.rewind(0);
+            dropped();
         }
         replies.reuse();
     }
@@ -91,6 +89,10 @@ public final class SessionReplies {
     /** Collects replies that were withheld in the event loop's reply buffer, so that those of many batches leave together. */
     void stage(WithheldReplies replies) {
         session.active();
+        SessionDeliveries pops = session.deliveriesIfAny();
+        if (pops != null) {
+            pops.release(replies.latestPop());
+        }
         buffers.writer().raw(replies.head());
         if (replies.haveChunks()) {
             long size = buffers.replies().size() + replies.bytes() - replies.head().length;
@@ -101,6 +103,7 @@ public final class SessionReplies {
             } else {
                 replies.release();
                 buffers.replies().rewind(0);
+                dropped();
             }
         }
     }
@@ -111,13 +114,21 @@ public final class SessionReplies {
             session.contribution().countState();
             deliver(false);
         }
-        if (session.withheld().isEmpty()) {
-            session.popReplies().sent();
+    }
+
+    private void dropped() {
+        SessionDeliveries pops = session.deliveriesIfAny();
+        if (pops != null) {
+            pops.sent(false);
         }
     }
 
     /** A client that is {@link #draining} may still send requests, because some clients read only after a whole pipeline. */
     private void sent(long bytes) {
+        SessionDeliveries pops = session.deliveriesIfAny();
+        if (pops != null) {
+            pops.sent(true);
+        }
         checkSockets(bytes);
         long waiting = session.contribution().countOutput();
         if (Math.max(bytes, waiting) > ClientSession.TIGHT_REPLY_BYTES && !draining && session.follower() == null
@@ -132,12 +143,6 @@ public final class SessionReplies {
         if (buffers.sent(sentBytes)) {
             session.registry().evictForSockets();
         }
-    }
-
-    /** Lets further requests wait until the replies so far are released, or else until the socket has taken them. */
-    public void drain() {
-        session.withheld().drain();
-        awaitSocket();
     }
 
     private void awaitSocket() {

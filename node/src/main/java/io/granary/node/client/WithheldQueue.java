@@ -25,8 +25,6 @@ final class WithheldQueue {
     private @Nullable WithheldReplies lastWithEffects;
     private volatile long bytes;
     private long highestOffset;
-    /** Whether further requests wait until the queue is empty. */
-    private boolean draining;
 
     WithheldQueue(ClientSession session, ReplyBatch answers) {
         this.session = session;
@@ -108,20 +106,12 @@ final class WithheldQueue {
         if (batch == last) {
             last = null;
             highestOffset = 0;
-            draining = false;
         }
     }
 
-    /** Lets further requests wait until all replies so far have been released. */
-    void drain() {
-        draining = !isEmpty();
-        applyLimits();
-    }
-
-    /** The reply to a pop may hold the log back. All such replies share one hold, which could never end if further pops ran. */
     private void applyLimits() {
         WithheldReplies oldest = first;
-        session.suspension().awaitWithheld(oldest != null && (draining || session.popReplies().holdsLog() || bytes > REPLY_BYTES_MAX
+        session.suspension().awaitWithheld(oldest != null && (bytes > REPLY_BYTES_MAX
                 || highestOffset - oldest.offset() > LOG_BYTES_MAX || answers.queue().isCrowded()));
     }
 
@@ -167,6 +157,11 @@ final class WithheldQueue {
      * has failed. So is that of a reader with a cache, which may miss an invalidation; but it first learns the outcome of later writes.
      */
     private void refuse(WithheldReplies refused, String error) {
+        SessionDeliveries pops = session.deliveriesIfAny();
+        if (pops != null) {
+            session.replies().sendStaged();
+            pops.refused(refused.latestPop());
+        }
         boolean repeatable = refused.areRepeatable();
         boolean cached = repeatable && session.tracking() != null;
         if (!refused.answerEachRequest() || session.standalone() || (cached && !hasEffects())) {

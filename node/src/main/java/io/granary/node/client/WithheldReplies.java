@@ -36,6 +36,7 @@ final class WithheldReplies {
     private byte[] head = NONE;
     private final List<ByteBuf> chunks = new ArrayList<>();
     private long bytes;
+    private long latestPop;
 
     /** The client's next replies. Only {@link WithheldQueue} uses this field. */
     @Nullable WithheldReplies next;
@@ -112,8 +113,15 @@ final class WithheldReplies {
         return bytes;
     }
 
+    /** The {@linkplain SessionDeliveries#latest number} of the client's last pop that these or earlier replies answer; 0 for none. */
+    long latestPop() {
+        return latestPop;
+    }
+
     /** Takes over replies from their buffer. */
     void take(ReplyBuffer buffer) {
+        SessionDeliveries pops = session.deliveriesIfAny();
+        latestPop = pops == null ? 0 : pops.latest();
         bytes += buffer.size();
         if (bytes == buffer.size() && bytes <= HEAP_BYTES_MAX) {
             head = buffer.takeBytes();

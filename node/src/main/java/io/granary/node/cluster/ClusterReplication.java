@@ -215,17 +215,23 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         roles.execute(() -> {
             barrier.await();
             changes.settle();
+            askForLastReplies();
+            barrier.settlePops();
             if (barrier.awaitTransfers(() -> condition.delays().paused(PausePurpose.FAILOVER))) {
-                if (replicas.quorum().isActive()) {
-                    // replies to the last writes wait for it
-                    replicas.acknowledgements().askLast();
-                }
+                askForLastReplies();
                 long end = replication.offset();
                 if (awaitDisksOfReplicas(end)) {
                     told.accept(end);
                 }
             }
         });
+    }
+
+    /** The replies to the last writes wait for this question. */
+    private void askForLastReplies() {
+        if (replicas.quorum().isActive()) {
+            replicas.acknowledgements().askLast();
+        }
     }
 
     /**

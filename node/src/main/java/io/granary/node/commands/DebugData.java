@@ -67,9 +67,6 @@ record DebugData(Persistence persistence, AofReload aof, NodeCondition condition
         Keyspace keyspace = call.keyspace();
         keyspace.lockAll();
         try {
-            if (save) {
-                requireSentPops(call);
-            }
             if (save && !persistence.saves().saveHere()) {
                 throw new CommandException("ERR");
             }
@@ -84,17 +81,9 @@ record DebugData(Persistence persistence, AofReload aof, NodeCondition condition
         call.reply().ok();
     }
 
-    /** This event loop may have to send these replies, so it cannot wait for them. The locks of all slots are held. */
-    private static void requireSentPops(NodeCall call) {
-        if (call.hasUnsentPops()) {
-            throw new CommandException("TRYAGAIN Replies to at-least-once pops have to be sent before the data are saved");
-        }
-    }
-
     void loadAof(NodeCall call) {
         call.keyspace().lockAll();
         try {
-            requireSentPops(call);
             aof.run();
         } catch (StartFailure failure) {
             failure.lines().forEach(log::warning);

@@ -7,6 +7,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 
 /**
  * Waits until the last write that began before a pause has ended.
@@ -23,6 +24,23 @@ public final class PauseBarrier {
     private final Keyspace keyspace;
     private final List<Gate> gates = new CopyOnWriteArrayList<>();
     private final AtomicInteger transfers = new AtomicInteger();
+    private volatile Pops pops = (_, _) -> { };
+
+    /** What is about to leave this node. */
+    public enum Leaving {
+        /** All data go to a successor or a file, together with their delivery records. */
+        NODE,
+        /** Some keys go to another server. */
+        KEYS,
+        /** Slots go to another shard, which gets no delivery records. */
+        SLOTS
+    }
+
+    /** The pops whose replies are on their way. */
+    @FunctionalInterface
+    public interface Pops {
+        void settle(IntPredicate slots, Leaving leaving);
+    }
 
     public PauseBarrier(Keyspace keyspace) {
         this.keyspace = keyspace;
@@ -68,6 +86,25 @@ public final class PauseBarrier {
         }
         slots.forEach(slot -> keyspace.lock(slot).pass());
         awaitGates();
+    }
+
+    // ---- replies to pops ----
+
+    public void pops(Pops ofNode) {
+        pops = ofNode;
+    }
+
+    /**
+     * Waits for a short time until the replies to the earlier pops have arrived, and logs that, so that the next owner of the data does not
+     * repeat them. Call this after {@link #await()}, and before the end of the log is announced. Not for an event loop.
+     */
+    public void settlePops() {
+        pops.settle(_ -> true, Leaving.NODE);
+    }
+
+    /** As {@link #settlePops()}, for held slots. */
+    public void settlePops(SlotSet slots, Leaving leaving) {
+        pops.settle(slots::contains, leaving);
     }
 
     // ---- keys on their way to another server ----

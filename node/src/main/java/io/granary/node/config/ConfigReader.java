@@ -24,7 +24,7 @@ final class ConfigReader {
     /** Directives that this class reads itself. */
     private static final Set<String> SPECIAL = Set.of(
             "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands", "include", "rename-command", "user",
-            "role", "source", "loadmodule", "sentinel");
+            "role", "source", "loadmodule", "sentinel", "pop-delivery");
 
     private final Configuration configuration;
     private final ConfigInput input;
@@ -233,6 +233,7 @@ final class ConfigReader {
     private void readSpecial(String name, List<String> values) throws BadValueException, ConfigFileException {
         boolean known = switch (name) {
             case "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands" -> values.size() == 1;
+            case "pop-delivery" -> values.size() == 1 && withoutEffect(name);
             case "include" -> values.size() == 1 && include(values.getFirst());
             case "rename-command" -> values.size() == 2 && configuration.rename(values.get(0), values.get(1));
             case "user", "role" -> !values.isEmpty() && configuration.users().declare(name, values);
@@ -244,6 +245,12 @@ final class ConfigReader {
         if (!known) {
             throw new BadValueException("Bad directive or wrong number of arguments");
         }
+    }
+
+    /** Accepts a directive of release 0.7 that is no longer needed. */
+    private boolean withoutEffect(String name) {
+        configuration.noteWithoutEffect(name);
+        return true;
     }
 
     private static boolean refuse(String reason) throws BadValueException {

@@ -1,6 +1,5 @@
 package io.granary.node.config;
 
-import static io.granary.node.config.Directive.choice;
 import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.of;
@@ -75,11 +74,6 @@ final class ReplicationDirectives {
             number("min-replicas-max-lag", 0, Integer.MAX_VALUE, 10,
                     "The maximum lag in seconds of a replica that counts for `min-replicas-to-write`.").alias("min-slaves-max-lag")
                     .effective(),
-            choice("pop-delivery", "at-most-once",
-                    "The delivery guarantee of list and sorted set pops. With `at-least-once`, the reply is sent before the removal is "
-                            + "replicated or persisted, so a crash repeats a job instead of losing it. Such pops are not linearizable "
-                            + "(Granary).",
-                    "at-most-once", "at-least-once").effective(),
             optionalText("replica-announce-ip",
                     "The address that a replica reports to its primary.").alias("slave-announce-ip").effective().ofNode(),
             port("replica-announce-port", 0, "The port that a replica reports to its primary.")

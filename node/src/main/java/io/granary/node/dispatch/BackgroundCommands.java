@@ -12,8 +12,10 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
@@ -120,10 +122,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
             call.begin(caller, repeats ? services.streamSettings() : services.callSettings());
             changed = false;
             step.run();
-            if (!call.effects().isEmpty()) {
-                logged = log.append(call.effects().slot(slot));
-                call.effects().clear();
-            }
+            endUnit();
         } finally {
             lock.unlock();
         }
@@ -244,6 +243,21 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     public void onlyLog(String command, String key) {
         if (log.active()) {
             call.effects().request(database(), 2).arg(command).arg(key);
+        }
+    }
+
+    /** Logs the end of delivery records of the locked slot, as one unit with the changes of the step so far. */
+    void endDeliveries(List<Delivery> ended) {
+        if (log.active()) {
+            DeliveryLog.end(call.effects(), database(), slot, ended);
+        }
+        endUnit();
+    }
+
+    private void endUnit() {
+        if (!call.effects().isEmpty()) {
+            logged = log.append(call.effects().slot(slot));
+            call.effects().clear();
         }
     }
 

@@ -9,6 +9,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.DeliveryLog;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +50,8 @@ final class CallReports {
         }
         // As in Redis, MONITOR shows the commands of a transaction before EXEC, and SELECT with the database that it has
         // chosen.
-        if (services.monitors().any() && !command.is(CommandFlag.SKIP_MONITOR) && !command.is(CommandFlag.ADMIN)) {
+        if (services.monitors().any() && !command.is(CommandFlag.SKIP_MONITOR) && !command.is(CommandFlag.ADMIN)
+                && !(caller.trusted() && DeliveryLog.contains(request))) {
             services.monitors().tell(
                     caller, call.isOfScript(), request, Redaction.of(command, request), services.clock().unixMicros());
         }

@@ -49,7 +49,6 @@ public final class DispatchServices {
     private final WriteLease lease;
     private final ReplyGate gate;
     private final ConfirmedReads reads;
-    private final PopDelivery pops;
     private final Activity activity = new Activity();
     private final ReplicaExpiries replicaExpiries;
     private final BusyScripts busyScripts;
@@ -95,7 +94,6 @@ public final class DispatchServices {
         this.lease = new WriteLease(clock);
         this.gate = new ReplyGate(lease, this::hasNoSuccessor);
         this.reads = new ConfirmedReads(log, lease, gate, condition, clock, this::allowsStaleReads);
-        this.pops = new PopDelivery(log, condition, configuration);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;
         this.clusterIndexes = clusterIndexes;
@@ -220,11 +218,6 @@ public final class DispatchServices {
     /** What lets replies wait for the changes that they show. */
     public ConfirmedReads reads() {
         return reads;
-    }
-
-    /** What orders the reply to a pop and its removal. */
-    public PopDelivery pops() {
-        return pops;
     }
 
     /** Reports when the last write that began before a pause has ended. */

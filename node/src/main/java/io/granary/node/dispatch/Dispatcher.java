@@ -59,7 +59,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private final ReplyBatch answers;
     private final ConfirmedReads reads;
     private final OwnKeys ownKeys;
-    private final PopDelivery pops;
     private final UnitLog log;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
@@ -111,7 +110,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.answers = new ReplyBatch(services.gate(), services.clock());
         this.reads = services.reads();
         this.ownKeys = new OwnKeys(services.keyspace());
-        this.pops = services.pops();
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.random = random;
@@ -299,8 +297,17 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         return (unit.flags() & SCRIPT_OR_POP) == 0 ? execution.run(session, unit) : startScriptOrPop(session, unit);
     }
 
+    /**
+     * Whether a command with these flags must not run after its client has closed the connection. A worker does so if its pop waits for
+     * longer than its read timeout.
+     */
+    public static boolean needsReceiver(long flags) {
+        return (flags & CommandFlag.POP.bit()) != 0 && (flags & CommandFlag.BLOCKING.bit()) != 0;
+    }
+
     private boolean startScriptOrPop(ClientSession session, Unit unit) {
-        if (unit.has(CommandFlag.POP) && !pops.begin(session, unit)) {
+        if (session.hasClosedInput() && needsReceiver(unit.flags())) {
+            session.closeAfterReply();
             return false;
         }
         if (scripts == null || !unit.has(CommandFlag.RUNS_SCRIPT)) {
@@ -389,35 +396,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         }
     }
 
-    private int runEach(ClientSession session) {
-        return pops.atLeastOnce() ? runSeparatingPops(session) : runRange(session, 0, batch.count());
-    }
-
-    /** Runs the batch so that no reply to a pop is sent together with the reply to another command. See {@link PopDelivery}. */
-    private int runSeparatingPops(ClientSession session) {
-        int next = 0;
-        for (; next < batch.count(); next++) {
-            boolean pop = pops.repliesFirst(session, batch.unit(next));
-            if (pop != answers.isImmediate()) {
-                flush(session, next);
-                if (pop) {
-                    session.replies().drain();
-                }
-            }
-            if (!mayContinue(session)) {
-                break;
-            }
-            answers.immediate(pop);
-            if (runRange(session, next, next + 1) == next) {
-                break;
-            }
-        }
-        if (answers.isImmediate()) {
-            flush(session, next);
-        }
-        return next;
-    }
-
     /** Sends or withholds the replies to the first requests of the batch. */
     private void flush(ClientSession session, int count) {
         execution.kept().release();
@@ -428,11 +406,12 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         session.flush();
     }
 
-    /** Runs the requests from {@code first} to before {@code count}. Returns the index of the next one that has not run. */
-    private int runRange(ClientSession session, int first, int count) {
+    /** Returns the index of the first request that has not run. */
+    private int runEach(ClientSession session) {
+        int count = batch.count();
         SlotCounts counts = slotCounts;
         long before = replies.size();
-        for (int i = first; i < count; i++) {
+        for (int i = 0; i < count; i++) {
             if (!(counts == null ? runOne(session, i) : runAndNote(session, i, counts))) {
                 return i;
             }

@@ -5,6 +5,7 @@ import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.KeyTracking;
 import io.granary.node.client.ReplyBatch;
+import io.granary.node.client.ReplyMode;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
 import io.granary.resp.ReplyWriter;
@@ -20,6 +21,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.SlotStore;
 import java.util.List;
 import java.util.Objects;
@@ -124,11 +126,6 @@ public class NodeCall extends SlotCall {
     public boolean isFenced() {
         return !caller().trusted() && caller() instanceof ClientSession client
                 && condition.keyMoves().isFenced(store().slot(), client.id());
-    }
-
-    /** Whether the data may lack a job whose reply has to be sent before they are saved. */
-    public boolean hasUnsentPops() {
-        return log.isHeld();
     }
 
     /** For whom the call runs. */
@@ -334,6 +331,25 @@ public class NodeCall extends SlotCall {
     @Override
     public boolean recording() {
         return log.active() && replicated;
+    }
+
+    /** A script may do anything with a popped element, and its transaction may run on another thread. */
+    @Override
+    protected boolean recordsPops() {
+        return recording() && !ofScript && !caller.trusted() && !condition.replica()
+                && caller instanceof ClientSession session && session.replyMode() == ReplyMode.ON
+                && !(caller.transaction().running() && (caller.transaction().queue().flags() & CommandFlag.RUNS_SCRIPT.bit()) != 0);
+    }
+
+    /** Redis and Valkey, and tools that read the log as replicas, get only the pop. */
+    @Override
+    protected boolean logsDeliveries() {
+        return log.replicasHave(FeatureLevel.V0_7_0);
+    }
+
+    @Override
+    protected void delivers(Delivery record) {
+        session().deliveries().add(record);
     }
 
     @Override

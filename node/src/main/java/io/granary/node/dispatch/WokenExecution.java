@@ -11,6 +11,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.KeyWait;
+import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -43,8 +44,6 @@ public final class WokenExecution {
     private final Refusals refusals;
     private final Unit unit = new Unit();
     private long offset;
-    private boolean repliesFirst;
-    private @Nullable Runnable hold;
 
     public WokenExecution(
             DispatchServices services, LoopStatistics statistics, ByteBufAllocator allocator, RandomGenerator random) {
@@ -66,6 +65,7 @@ public final class WokenExecution {
 
         private @Nullable KeyTracking reader;
         private @Nullable KeyWait next;
+        private @Nullable Delivery delivery;
 
         WokenCall(DispatchServices services, Permissions permissions, ReplyWriter reply, RandomGenerator random) {
             super(services, permissions, reply, random);
@@ -75,6 +75,11 @@ public final class WokenExecution {
         public boolean await(KeyWait wait) {
             next = wait;
             return true;
+        }
+
+        @Override
+        protected void delivers(Delivery record) {
+            delivery = record;
         }
 
         @Override
@@ -99,8 +104,7 @@ public final class WokenExecution {
         call.reader = reader;
         call.next = null;
         offset = NO_WRITE;
-        hold = null;
-        repliesFirst = services.pops().repliesFirst(command.flagBits());
+        call.delivery = null;
         // The rights may have changed while the client was blocked.
         CommandException refusal = permissions.refusal(session, command, request);
         if (refusal == null && command.is(CommandFlag.WRITE)) {
@@ -117,9 +121,6 @@ public final class WokenExecution {
             completed = locked.runAgain(unit, wait.again(), services.clock().unixMs());
         } finally {
             AllocationGate.install(previous);
-        }
-        if (command.is(CommandFlag.POP) && call.next == null) {
-            hold = services.pops().hold(repliesFirst);
         }
         if (!call.effects().isEmpty()) {
             offset = log.append(call.effects().slot(slot));
@@ -138,14 +139,9 @@ public final class WokenExecution {
         return offset;
     }
 
-    /** Whether the reply of the latest command is sent without confirmation. */
-    public boolean repliesFirst() {
-        return repliesFirst;
-    }
-
-    /** The release of the latest command's hold on the log, which has to run after its reply; null if there is no hold. */
-    public @Nullable Runnable hold() {
-        return hold;
+    /** The record of the latest command, if it was a pop. The caller has to report whether the reply arrives. */
+    public @Nullable Delivery delivery() {
+        return call.delivery;
     }
 
     /** Takes the encoded reply of the latest command. */

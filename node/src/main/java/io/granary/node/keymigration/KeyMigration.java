@@ -3,6 +3,7 @@ package io.granary.node.keymigration;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
+import io.granary.node.condition.PauseBarrier;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.process.MemoryClaims;
 import io.granary.persistence.rdb.DumpPayload;
@@ -115,7 +116,7 @@ final class KeyMigration {
         boolean whole = false;
         try {
             services.barrier().await(slot);
-            awaitPops();
+            services.barrier().settlePops(slot, PauseBarrier.Leaving.KEYS);
             for (int from = 0; from < transfer.keys().size();) {
                 from = sendPiece(from);
             }
@@ -133,16 +134,6 @@ final class KeyMigration {
             } else {
                 target.close();
             }
-        }
-    }
-
-    /** The target must not get a queue without a job whose reply a crash of this node would lose. */
-    private void awaitPops() throws TransferException {
-        try {
-            services.log().awaitHolds();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw TransferException.deposed();
         }
     }
 

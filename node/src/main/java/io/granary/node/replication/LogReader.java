@@ -35,16 +35,6 @@ public final class LogReader implements AutoCloseable {
         return log.offset();
     }
 
-    /** The offset up to which the log may be sent to replicas. From any thread. */
-    public long sendableEnd() {
-        return log.forReplicas().end();
-    }
-
-    /** Whether the end of the log waits for the reply to a pop. From any thread. */
-    public boolean isHeld() {
-        return log.forReplicas().any();
-    }
-
     /** The number of bytes that were not read yet. From any thread. */
     public long behind() {
         return Math.max(0, log.offset() - offset);

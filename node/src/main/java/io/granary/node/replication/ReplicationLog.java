@@ -44,8 +44,6 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     private final LogFeatures features = new LogFeatures();
     private final LogDatabases databases = new LogDatabases();
-    private final LogHolds forReplicas = new LogHolds(this::offset);
-    private final LogHolds forFiles = new LogHolds(this::offset);
     private final SpinLock lock = new SpinLock();
     private final Effects.Sink copying;
     private final boolean clustered;
@@ -327,6 +325,11 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     @Override
+    public boolean replicasHave(FeatureLevel level) {
+        return features.lowest().level().includes(level);
+    }
+
+    @Override
     public void requireDatabase(int number, boolean streamed) {
         databases.use(number, streamed, offset);
     }
@@ -453,39 +456,6 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     // ---- reading ----
-
-    @Override
-    public Runnable hold(boolean alsoFromFiles) {
-        Runnable replicas = forReplicas.hold();
-        if (!alsoFromFiles) {
-            return replicas;
-        }
-        Runnable files = forFiles.hold();
-        return () -> {
-            replicas.run();
-            files.run();
-        };
-    }
-
-    @Override
-    public boolean isHeld() {
-        return forFiles.any();
-    }
-
-    @Override
-    public void awaitHolds() throws InterruptedException {
-        forFiles.await();
-    }
-
-    /** How much of the log may be sent to replicas. */
-    public LogHolds forReplicas() {
-        return forReplicas;
-    }
-
-    /** How much of the log may be written to files. */
-    public LogHolds forFiles() {
-        return forFiles;
-    }
 
     /** Adds a listener that is called, with no lock held, when there is more to read. */
     public void onMore(Runnable told) {

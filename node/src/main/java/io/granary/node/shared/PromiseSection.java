@@ -33,7 +33,6 @@ public record PromiseSection(
         out.field("promise", configuration.promise().word())
                 .field("promise_saved", agreement.promise().isSaved())
                 .field("write_quorum", writeQuorum())
-                .field("pop_delivery", configuration.choice("pop-delivery").value())
                 .field("min_replicas_to_write", configuration.number("min-replicas-to-write").value())
                 .field("aof_fsync", fsync());
         ClusterView view = cluster.viewIfPresent();

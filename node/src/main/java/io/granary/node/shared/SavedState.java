@@ -104,6 +104,8 @@ public final class SavedState {
         Map<String, String> settings = contents(SharedKind.SETTING);
         // a backup of release 0.7 may have these, but the promise is no part of a backup
         settings.keySet().removeAll(QuorumLines.NAMES);
+        // nor does CONFIG SET take this directive of that release
+        settings.remove("pop-delivery");
         return settings;
     }
 

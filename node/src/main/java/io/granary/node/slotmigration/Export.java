@@ -2,6 +2,7 @@ package io.granary.node.slotmigration;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.node.condition.PauseBarrier;
 import io.granary.node.network.ConnectionCompressor;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
@@ -400,8 +401,7 @@ final class Export implements Runnable {
         if (!services.barrier().awaitTransfers(() -> services.clock().nanos() - began < TRANSFERS_NANOS_MAX)) {
             throw GivenUp.failed("Keys are on their way to another server by MIGRATE");
         }
-        // the target must not own a removal whose reply a crash of this node would lose
-        services.propagation().awaitHolds();
+        services.barrier().settlePops(job.slots(), PauseBarrier.Leaving.SLOTS);
         Frame ready = stream.sendEnd(timeoutMs);
         if (ready == null) {
             postpone("The target is not ready in time");

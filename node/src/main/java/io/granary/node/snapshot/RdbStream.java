@@ -63,7 +63,6 @@ public final class RdbStream {
 
     private final SnapshotServices services;
     private final RdbForm form;
-    private final Snapshots.PendingPops pops;
     private final boolean[] sized;
     private final long[] keys;
     private final long[] expiring;
@@ -95,11 +94,6 @@ public final class RdbStream {
     private @Nullable Thread interruptible;
 
     RdbStream(SnapshotServices services, RdbForm form) {
-        this(services, form, () -> { });
-    }
-
-    RdbStream(SnapshotServices services, RdbForm form, Snapshots.PendingPops pops) {
-        this.pops = pops;
         this.services = services;
         this.form = form;
         startedMs = services.clock().unixMs();
@@ -222,7 +216,6 @@ public final class RdbStream {
             cutTaken.countDown();
             try (SnapshotWriter out = writer(compressor == null ? channel : compressor, origin[0])) {
                 writer = out;
-                pops.await();
                 if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.V0_7_0)) {
                     throw new IOException("a replica does not know compression");
                 }
@@ -307,7 +300,14 @@ public final class RdbStream {
         return new RdbOrigin(
                 Version.REDIS, nowMs / 1000, services.keyspace().plainMemory(), ofServer() ? null : point, form.aofBase(),
                 ofServer() ? 0 : services.sourceVersion().get(), ofServer() ? List.of() : services.imports().describe(),
-                ofServer() ? "" : services.ownedSlots().toString(), services.keyspace().usedMemory(), compression());
+                ofServer() ? "" : services.ownedSlots().toString(), services.keyspace().usedMemory(), compression(),
+                deliveries());
+    }
+
+    /** Redis and Valkey get no delivery records. */
+    private List<byte[]> deliveries() {
+        boolean wanted = form.data() && !ofServer() && form.level().includes(FeatureLevel.V0_7_0);
+        return wanted ? services.keyspace().deliveries().save() : List.of();
     }
 
     /** The dictionaries for the reader. The file of a standalone server gets none, because they contain pieces of other servers' values. */

@@ -330,6 +330,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         keyspace.lockAll();
         try {
             keyspace.replaceBy(shadow, services.clock().unixMs());
+            keyspace.deliveries().load(facts.deliveries());
             functions.swapIn();
             services.imports().loaded(facts.imports());
             ended = true;

@@ -32,15 +32,6 @@ public final class Snapshots implements AutoCloseable {
     private BooleanSupplier saveDue = () -> false;
     /** Whether a slot migration was the last to read the keyspace. */
     private boolean lentLast;
-    private volatile PendingPops pops = () -> { };
-
-    /** The pops whose replies have to be sent before a snapshot may show their removals. */
-    @FunctionalInterface
-    public interface PendingPops {
-
-        /** Waits for the replies to the pops that have run so far. */
-        void await() throws InterruptedException;
-    }
 
     public Snapshots(SnapshotServices services) {
         this.services = services;
@@ -54,11 +45,6 @@ public final class Snapshots implements AutoCloseable {
     /** Lets snapshots name the imports and the slots of a node in a cluster, and tells it of the imports in the snapshots that it loads. */
     public void record(OpenImports imports, Supplier<SlotSet> ownedSlots) {
         services.record(imports, ownedSlots);
-    }
-
-    /** Lets snapshots with their own thread wait for pops. The thread of {@link #streamHere} may be the one that sends the replies. */
-    public void waitFor(PendingPops pending) {
-        pops = pending;
     }
 
     public FileCodecs codecs() {
@@ -100,7 +86,7 @@ public final class Snapshots implements AutoCloseable {
         if (busy()) {
             return Optional.empty();
         }
-        RdbStream stream = new RdbStream(services, form, pops);
+        RdbStream stream = new RdbStream(services, form);
         thread = threads.unstarted("snapshot", () -> run(stream, atTheCut, sink));
         thread.start();
         current = stream;

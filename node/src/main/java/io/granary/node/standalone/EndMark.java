@@ -20,6 +20,10 @@ final class EndMark {
     /** The longest mark that owners accept. */
     static final int BYTES_MAX = 64;
 
+    /** Begins the marks of nodes that send {@link ReceiptReports}. Those of release 0.7 begin with another letter. */
+    private static final String REPORTING = "s";
+
+    private final String word;
     private final byte[] mark;
     /** How many bytes at the beginning of the mark have arrived, and are not passed on yet. */
     private int held;
@@ -30,7 +34,7 @@ final class EndMark {
      * @param word at least 23 random letters and digits
      */
     static EndMark with(String word, NodeId node) {
-        return new EndMark("r" + word.substring(0, BYTES_MAX - 1 - NodeId.LENGTH) + node.hex());
+        return new EndMark(REPORTING + word.substring(0, BYTES_MAX - 1 - NodeId.LENGTH) + node.hex());
     }
 
     /** The node that has made a mark; null if the mark does not name it. */
@@ -39,9 +43,19 @@ final class EndMark {
         return NodeId.isValid(id) ? new NodeId(id) : null;
     }
 
+    /** Whether the node that has made a mark reports what its client has received. */
+    static boolean isReported(String mark) {
+        return mark.startsWith(REPORTING);
+    }
+
     /** @param word the whole mark */
     EndMark(String word) {
+        this.word = word;
         mark = word.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    String word() {
+        return word;
     }
 
     byte[] bytes() {

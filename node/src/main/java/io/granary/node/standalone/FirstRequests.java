@@ -1,8 +1,8 @@
 package io.granary.node.standalone;
 
 import io.granary.node.client.ClientState;
+import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.dispatch.PopDelivery;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestDecoder.Result;
@@ -35,8 +35,8 @@ final class FirstRequests {
     }
 
     /** Whether a request must not run after its client has closed the connection. */
-    boolean needReceiver(ByteBuf sent, PopDelivery pops) {
-        return !all(sent, command -> command == null || !pops.needsReceiver(command.flagBits()), true);
+    boolean needReceiver(ByteBuf sent) {
+        return !all(sent, command -> command == null || !Dispatcher.needsReceiver(command.flagBits()), true);
     }
 
     /** Tests the commands of the complete requests. Returns {@code ifMalformed} at bytes that are no request. */

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.LingeringClose;
 import io.granary.node.client.LoopBuffers;
+import io.granary.node.client.SocketReceipts;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.ClosingHandler;
 import io.netty.buffer.ByteBuf;
@@ -14,7 +15,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -59,8 +62,9 @@ final class Join extends ClosingHandler {
     /** Whether the client has closed its side of the connection. It may still read replies. */
     private boolean finished;
     private boolean dismissed;
-    /** Whether this node was the last one that has served the client. */
-    private boolean ownSession;
+    /** What the client has received from the latest owner that has served it; null before the first one. */
+    private @Nullable SocketReceipts receipts;
+    private long repliedBytes;
 
     /** Creates the handler of the client's connection. */
     Join(StandaloneEntrance entrance, Channel client, boolean secured) {
@@ -79,7 +83,6 @@ final class Join extends ClosingHandler {
     void goOn(String sessionState, ByteBuf requests, Runnable arrived) {
         state = sessionState;
         onArrival = arrived;
-        ownSession = true;
         keep(requests);
         active = true;
         entrance.begun(this);
@@ -148,11 +151,17 @@ final class Join extends ClosingHandler {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event == ChannelInputShutdownEvent.INSTANCE) {
             finished = true;
+            if (receipts != null) {
+                receipts.inputEnded();
+            }
             if (refusal != null) {
                 closeSoon(client);
             } else if (upstream != null && upstream.joined() && !dismissed) {
                 upstream.finish();
             }
+        }
+        if (event == SslCloseCompletionEvent.SUCCESS && receipts != null) {
+            receipts.inputEnded();
         }
         context.fireUserEventTriggered(event);
     }
@@ -191,7 +200,7 @@ final class Join extends ClosingHandler {
 
     /** Whether the client has given up a pop that waits here. The owner would run it before it sees the end of the connection. */
     private boolean hasAbandonedPop() {
-        return finished && early == 0 && first != null && entrance.requests().needReceiver(first, entrance.pops());
+        return finished && early == 0 && first != null && entrance.requests().needReceiver(first);
     }
 
     /** The client's connection. */
@@ -305,8 +314,7 @@ final class Join extends ClosingHandler {
             lookAgain();
             return;
         }
-        // only after the owner was read, because an outage is noted before its successor is published
-        if (!entrance.forwards(ownSession)) {
+        if (!entrance.forwards()) {
             closeLingering();
             return;
         }
@@ -390,7 +398,7 @@ final class Join extends ClosingHandler {
         }
         Channel channel = by.channel();
         state = null;
-        ownSession = false;
+        countReplies(by);
         arrived();
         if (first != null) {
             entrance.passed(first.readableBytes());
@@ -406,14 +414,35 @@ final class Join extends ClosingHandler {
         }
     }
 
+    /** Counts the replies of an owner from its first one, so that it can ask how many have arrived. */
+    private void countReplies(Upstream from) {
+        long before = repliedBytes;
+        SocketReceipts counted = new SocketReceipts(client, () -> repliedBytes - before, this::waitingBytes);
+        receipts = counted;
+        if (finished) {
+            counted.inputEnded();
+        }
+        entrance.reports().begin(from.mark(), counted);
+        from.channel().closeFuture().addListener(_ -> entrance.reports().end(from.mark()));
+    }
+
+    private long waitingBytes() {
+        ChannelOutboundBuffer waiting = client.unsafe().outboundBuffer();
+        return waiting == null ? 0 : waiting.totalPendingWriteBytes();
+    }
+
     /** Bytes for the client. */
     void reply(ByteBuf bytes) {
+        repliedBytes += bytes.readableBytes();
         entrance.passed(bytes.readableBytes());
         client.write(bytes, client.voidPromise());
     }
 
     void flush() {
         client.flush();
+        if (receipts != null) {
+            receipts.flushed();
+        }
     }
 
     /** The owner can take more, or cannot. Netty fails to read a connection whose other end has closed its side. */

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connections to the owner of a standalone server that wait for the next clients of this node. So the first request of a new client
- * reaches the owner about as fast as those of the other clients. One further connection carries the {@link BarrierEcho}.
- * Only the event loop of the server uses this class.
+ * reaches the owner about as fast as those of the other clients. Two further ones carry the {@link BarrierEcho} and the
+ * {@link ReceiptReports}. Only the event loop of the server uses this class.
  */
 final class PreparedConnections {
 
@@ -37,6 +37,7 @@ final class PreparedConnections {
     private final Deque<Waiting> ready = new ArrayDeque<>();
     private @Nullable NodeId owner;
     private @Nullable Channel barrier;
+    private @Nullable Channel reports;
     private int dialling;
     private volatile boolean incomplete;
     private boolean refilling;
@@ -84,12 +85,15 @@ final class PreparedConnections {
             if (barrier != null) {
                 barrier.close();
             }
+            if (reports != null) {
+                reports.close();
+            }
         }
         boolean old = refused && entrance.nanos() - refusedNanos < OLD_OWNER_NANOS;
         incomplete = old;
         if (now != null && !old) {
             // counted before: a connection that fails at once, as on an event loop that ends, is not tried again now
-            int missing = COUNT + (barrier == null ? 1 : 0) - ready.size() - dialling;
+            int missing = COUNT + (barrier == null ? 1 : 0) + (reports == null ? 1 : 0) - ready.size() - dialling;
             for (int i = 0; i < missing; i++) {
                 dial(now);
             }
@@ -168,6 +172,11 @@ final class PreparedConnections {
                 barrier = context.channel();
                 context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), BarrierEcho.INTRODUCTION + "\n"));
                 context.pipeline().replace(this, null, new BarrierEcho(entrance));
+            } else if (reports == null) {
+                dialled();
+                reports = context.channel();
+                ReceiptLines.send(reports, ReceiptReports.INTRODUCTION + entrance.myId().hex());
+                context.pipeline().replace(this, null, entrance.reports().answers());
             } else {
                 dialled();
                 ready.add(this);
@@ -186,6 +195,9 @@ final class PreparedConnections {
             ready.remove(this);
             if (barrier == channel) {
                 barrier = null;
+            }
+            if (reports == channel) {
+                reports = null;
             }
             incomplete = true;
         }

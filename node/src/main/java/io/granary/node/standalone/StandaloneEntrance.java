@@ -11,7 +11,6 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.dispatch.PopDelivery;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.network.StandaloneClients;
@@ -32,8 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -57,8 +54,6 @@ public final class StandaloneEntrance implements StandaloneClients {
 
     private static final int CONNECT_MS = 1000;
     private static final int LOOK_FOR_SILENCE_MS = 1000;
-    /** After this time, the Sentinel ports of all nodes name a new owner. */
-    private static final int SENTINELS_AGREE_MS = 500;
 
     /** A client is not read while this many bytes wait for the owner, and the other way round. */
     private static final int WAITING_BYTES_MAX = 64 * 1024;
@@ -73,6 +68,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     private final FirstRequests requests;
     private final LongSetting patienceMs;
     private final DialTurns turns = new DialTurns();
+    private final ReceiptReports reports = new ReceiptReports();
     private final PreparedConnections prepared = new PreparedConnections(this);
     private final TextSetting port;
     private final TextSetting securedPort;
@@ -80,12 +76,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** All open connections to present and former owners. Only the clients' event loop uses the map. */
     private final Map<Channel, NodeId> dialled = new LinkedHashMap<>();
     private final LongAdder bytes = new LongAdder();
-    private final LongSetting sentinelPort;
     private final boolean forwards;
-    /** Whether Sentinel clients may have come here because this node was the owner. */
-    private final AtomicBoolean wasOwner = new AtomicBoolean();
-    /** Whether the server has been unavailable since this node last served a client. A planned change has no such gap. */
-    private final AtomicBoolean outage = new AtomicBoolean();
     private volatile boolean draining;
 
     /**
@@ -106,7 +97,6 @@ public final class StandaloneEntrance implements StandaloneClients {
         this.words = words;
         requests = new FirstRequests(table);
         patienceMs = configuration.number("cluster-node-timeout");
-        sentinelPort = configuration.number("sentinel-port");
         forwards = configuration.flag("standalone-forwarding").value();
         port = configuration.text("standalone-port");
         securedPort = configuration.text("standalone-tls-port");
@@ -114,7 +104,6 @@ public final class StandaloneEntrance implements StandaloneClients {
         securedPort.onChange(this::prepare);
         loops.every(LOOK_FOR_SILENCE_MS, () -> {
             leaveSilentOwner();
-            returnSentinelClients();
             if (prepared.incomplete()) {
                 prepare();
             }
@@ -185,11 +174,6 @@ public final class StandaloneEntrance implements StandaloneClients {
      * @param state the state of a session that another node has begun, or null
      */
     void serve(Channel client, boolean secured, @Nullable String user, @Nullable String state) {
-        // an outage may have begun since the caller has seen this node as the owner
-        if (outage.getAndSet(false) && !isServedHere()) {
-            outage.set(true);
-        }
-        wasOwner.set(true);
         ClientProfile profile = ClientProfile.of(client, clock.unixMs());
         profile.secured(secured);
         ClientSession session = sessions.serve(
@@ -257,6 +241,15 @@ public final class StandaloneEntrance implements StandaloneClients {
         }
     }
 
+    /** What the forwarded clients have received. On the clients' event loop. */
+    ReceiptReports reports() {
+        return reports;
+    }
+
+    NodeId myId() {
+        return servers.myId();
+    }
+
     /** Who may connect to the owner now. On the clients' event loop. */
     DialTurns turns() {
         return turns;
@@ -320,30 +313,8 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** The owner of the slot may have changed. Ends the joins to the old one, and connects the clients that wait. From any thread. */
     public void look() {
         NodeId id = ownerId();
-        if (id == null) {
-            outage.set(!isServedHere());
-        }
         joins.forEach(join -> join.ownerIs(id));
-        returnSentinelClients();
         prepare();
-    }
-
-    /**
-     * Disconnects the clients of a former owner once, as Sentinel does, so that they connect to the new owner. At-least-once delivery needs
-     * a direct connection, because a node that crashes loses the replies that it forwards.
-     */
-    private void returnSentinelClients() {
-        if (owner() != null && wasOwner.getAndSet(false) && sentinelPort.value() != 0 && pops().atLeastOnce()) {
-            loop().schedule(this::dismissAfterDepartures, SENTINELS_AGREE_MS, TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private void dismissAfterDepartures() {
-        if (sessions.hasClients()) {
-            wasOwner.set(true);
-        } else {
-            joins.forEach(Join::dismiss);
-        }
     }
 
     /** Ends the connections of all forwarded clients after their pending replies, and accepts no new ones. From any thread. */
@@ -352,14 +323,9 @@ public final class StandaloneEntrance implements StandaloneClients {
         loop().execute(() -> joins.forEach(Join::dismiss));
     }
 
-    /**
-     * Whether a client may continue at the owner, instead of being disconnected. After an outage, the pops of this node's sessions may be
-     * so old that the read timeout of the worker expires while the reply is in transit.
-     *
-     * @param ownSession whether this node was the last one that has served the client
-     */
-    boolean forwards(boolean ownSession) {
-        return forwards && !(ownSession && outage.get() && pops().atLeastOnce());
+    /** Whether a client may continue at the owner, instead of being disconnected. */
+    boolean forwards() {
+        return forwards;
     }
 
     boolean isDraining() {
@@ -369,10 +335,6 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** The connections of the forwarded clients. From any thread. */
     public List<Channel> clients() {
         return joins.stream().map(Join::client).toList();
-    }
-
-    PopDelivery pops() {
-        return loops.dispatcher(loop()).services().pops();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import io.granary.gossip.NodeId;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
@@ -39,6 +40,7 @@ public final class StandaloneSessions {
     private final Consumer<Channel> barrier;
     private final DepartureOrder order;
     private final Arrivals arrivals = new Arrivals();
+    private final ForwardedReceipts receipts = new ForwardedReceipts();
     /** The number of clients that are on their way to another node. */
     private final AtomicInteger departing = new AtomicInteger();
     private long latestId;
@@ -89,10 +91,13 @@ public final class StandaloneSessions {
         detach(ofNode, channel -> {
             channel.config().setRecvByteBufAllocator(LoopBuffers.separate());
             channel.pipeline().addLast(new Reception(line -> {
-                if (!line.equals(BarrierEcho.INTRODUCTION)) {
+                if (line.equals(BarrierEcho.INTRODUCTION)) {
+                    barrier.accept(channel);
+                } else if (line.startsWith(ReceiptReports.INTRODUCTION)) {
+                    receipts.add(line.substring(ReceiptReports.INTRODUCTION.length()), channel);
+                } else {
                     return newcomers.receive(channel, line);
                 }
-                barrier.accept(channel);
                 return "";
             }));
             answer(channel);
@@ -146,7 +151,13 @@ public final class StandaloneSessions {
     ClientSession begin(Channel channel, ClientProfile client, @Nullable String mark, @Nullable String state) {
         // also with TLS: a node that shuts down closes its side, and waits for the last replies
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        return serve(channel, client, state, (_, next, requests, arrived) -> giveBack(channel, mark, next, requests, arrived));
+        ClientSession session =
+                serve(channel, client, state, (_, next, requests, arrived) -> giveBack(channel, mark, next, requests, arrived));
+        NodeId node = mark == null ? null : EndMark.nodeOf(mark);
+        if (mark != null && node != null && EndMark.isReported(mark)) {
+            session.reportedReceipts(receipts.of(session, node.hex(), mark));
+        }
+        return session;
     }
 
     /** Gives a client back to the node that it has come to. */

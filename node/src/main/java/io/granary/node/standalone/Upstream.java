@@ -62,6 +62,10 @@ final class Upstream extends ClosingHandler {
         return node;
     }
 
+    EndMark mark() {
+        return end;
+    }
+
     void channel(Channel connecting) {
         channel = connecting;
     }

@@ -22,6 +22,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyWait;
 import io.granary.slots.keyspace.ClientsOfKeys;
+import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.Demand;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.KeyWaiter;
@@ -279,12 +280,13 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         long writeOffset = execution.offset();
         long readTo = services.log().endOf(slot);
         List<ByteBuf> encoded = execution.takeReply();
-        boolean immediate = execution.repliesFirst();
-        AtomicReference<@Nullable Runnable> hold = new AtomicReference<>(execution.hold());
+        AtomicReference<@Nullable Delivery> unsent = new AtomicReference<>(execution.delivery());
         boolean write = command.is(CommandFlag.WRITE);
         client.reply(!write && services.condition().linearizable() ? Suspension.NO_WRITE : term, writer -> {
-            session.popReplies().add(hold.getAndSet(null));
-            session.answers().immediate(immediate);
+            Delivery record = unsent.getAndSet(null);
+            if (record != null) {
+                session.deliveries().add(record);
+            }
             if (term == Suspension.NO_WRITE) {
                 session.suspension().read(readTo);
             } else {
@@ -296,9 +298,10 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
             encoded.forEach(writer::raw);
         }, () -> {
             encoded.forEach(ByteBuf::release);
-            Runnable withoutReply = hold.get();
+            Delivery withoutReply = unsent.get();
             if (withoutReply != null) {
-                withoutReply.run();
+                // a client that wants no reply has got all that it has asked for
+                withoutReply.end(client.silent());
             }
         });
     }
@@ -360,7 +363,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     @Override
     public void timedOut(ReplyWriter reply) {
         boolean write = command.is(CommandFlag.WRITE);
-        if (begunTerm != Suspension.NO_WRITE && services.reads().applies(write) && !services.pops().repliesFirst(command.flagBits())) {
+        if (begunTerm != Suspension.NO_WRITE && services.reads().applies(write)) {
             // the reply says that the keys have no data
             services.reads().shows(session, write, begunTerm, services.reads().endOf(slot));
             if (write) {

@@ -29,11 +29,14 @@ import java.util.stream.Stream;
  */
 final class JobQueue {
 
-    private static final int WORKERS = 6;
+    static final int WORKERS = 6;
+
     private static final int BACKLOG = 60;
     private static final int READ_TIMEOUT_MS = 2000;
     private static final int RECONNECT_MS = 100;
     private static final int CALM_JOB_MS = 400;
+    /** The time after which the jobs of a silent forwarding node are back in their queues, and have run. */
+    private static final int REDELIVERY_MS = 5000;
     private static final Pattern JOB = Pattern.compile("job-\\d+");
 
     private final DurableCluster cluster;
@@ -126,7 +129,7 @@ final class JobQueue {
         rushedRuns.set(2 * BACKLOG);
         cluster.await("the queues are empty", () -> OneRequest.tryAsk(port.getAsInt(), "EXISTS", "busy", "idle").equals("0"));
         rushedRuns.set(0);
-        Pause.ms(2 * CALM_JOB_MS);
+        Pause.ms(REDELIVERY_MS);
         over = true;
         cluster.await("the clients end", () -> clients.stream().noneMatch(Thread::isAlive));
         assertThat(errors).as("errors, which end a worker of Celery").isEmpty();

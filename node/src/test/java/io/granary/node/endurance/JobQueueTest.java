@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
-/** Three nodes lose no accepted job ({@link JobQueue}): in a fault with the setup of the guide, and in a planned operation with any. */
+/** Three nodes lose no accepted job ({@link JobQueue}) in a fault, and repeat none in a planned operation. */
 @Tag("system")
 class JobQueueTest {
 
@@ -32,8 +32,8 @@ class JobQueueTest {
     private DurableCluster cluster;
     private JobQueue queue;
 
-    private void start(String delivery) {
-        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--pop-delivery", delivery, "--repl-backlog-size", "1mb");
+    private void start() {
+        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb");
         cluster.nodes().forEach(this::openPorts);
     }
 
@@ -44,12 +44,12 @@ class JobQueueTest {
     }
 
     private void startWithDirectClients() {
-        start("at-least-once");
+        start();
         queue = new JobQueue(cluster, () -> ports.get(primary()));
     }
 
     private void startWithClientsAtEachNode() {
-        start("at-most-once");
+        start();
         List<Integer> all = List.copyOf(ports.values());
         queue = new JobQueue(cluster, () -> all.get(connections.incrementAndGet() % all.size()));
     }
@@ -102,6 +102,28 @@ class JobQueueTest {
     }
 
     @Simulated
+    void aKillRepeatsAtMostOneJobOfEachWorkerThroughAnyNode() {
+        startWithClientsAtEachNode();
+        atEachNode(node -> {
+            node.kill();
+            restart(node);
+        });
+        assertThat(queue.finish()).as("repeated jobs").isLessThanOrEqualTo(cluster.nodes().size() * JobQueue.WORKERS);
+    }
+
+    @Simulated
+    void noPauseOrPartitionOfAForwardingNodeLosesAJob() {
+        startWithClientsAtEachNode();
+        atEachNode(node -> node.pauseWhile(() -> Pause.ms(OUTAGE_MS)));
+        atEachNode(node -> {
+            cluster.isolate(node);
+            Pause.ms(OUTAGE_MS);
+            cluster.heal(node);
+        });
+        queue.finish();
+    }
+
+    @Simulated
     void noPauseLosesAJob() {
         startWithDirectClients();
         atEachNode(node -> node.pauseWhile(() -> Pause.ms(OUTAGE_MS)));
@@ -123,44 +145,31 @@ class JobQueueTest {
     }
 
     @Simulated
-    void workersLeaveAFormerPrimaryBeforeItsCrashCanLoseAJob() {
+    void theCrashOfAFormerPrimaryThatForwardsItsWorkersLosesNoJob() {
         startWithDirectClients();
         queue.rush();
         failOver();
         Pause.ms(2 * NODE_TIMEOUT_MS);
         queue.rush();
         cluster.p1.kill();
-        assertThat(queue.finish()).as("repeated jobs").isZero();
-    }
-
-    @Simulated
-    void workersThatLeaveAFormerPrimaryGetTheirLastReplies() {
-        startWithDirectClients();
-        queue.rush();
-        failOver();
-        cluster.await("the former primary forwards", () -> !cluster.p1.ask("INFO", "standalone").contains("standalone_joins:0"));
-        cluster.p1.host().delayMs(10 * DELAY_MS);
-        cluster.await("the workers have left", () -> {
-            queue.rush();
-            return cluster.p1.ask("INFO", "standalone").contains("standalone_joins:0");
-        });
-        assertThat(queue.finish()).as("repeated jobs").isZero();
+        assertThat(queue.finish()).as("repeated jobs").isLessThanOrEqualTo(JobQueue.WORKERS);
     }
 
     /** With some seeds, the news of the failover is read before the first tick. */
     @Simulated(seeds = 12)
-    void aPrimaryThatWasReplacedDuringAPauseForwardsNoStalePop() {
-        start("at-least-once");
-        try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
-            assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
-            cluster.p1.pauseWhile(() -> {
+    void aStalePopOfAReplacedPrimaryLosesNoJob() {
+        start();
+        Connection worker = Connection.raw(ports.get(cluster.p1));
+        assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
+        cluster.p1.pauseWhile(() -> {
+            try (worker) {
                 worker.request("BRPOP", "jobs", "1");
                 Pause.ms(OUTAGE_MS);
                 cluster.await("a replica takes over", () -> primary() != cluster.p1);
-            });
-            assertThat(worker.rest()).isEmpty();
-            assertThat(OneRequest.tryAsk(ports.get(primary()), "LLEN", "jobs")).isEqualTo("1");
-        }
+            }
+        });
+        Pause.ms(OUTAGE_MS);
+        assertThat(OneRequest.tryAsk(ports.get(primary()), "LLEN", "jobs")).isEqualTo("1");
     }
 
     @Simulated
@@ -201,7 +210,7 @@ class JobQueueTest {
 
     @Simulated
     void aWithheldReplyOutlastsThePauseOfBothReplicas() {
-        start("at-most-once");
+        start();
         try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
             assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
             List<JvmNode> both = replicas();
@@ -214,7 +223,7 @@ class JobQueueTest {
 
     @Simulated
     void aReplacedPrimaryClosesTheConnectionOfAWithheldReply() {
-        start("at-most-once");
+        start();
         try (Connection producer = Connection.raw(ports.get(cluster.p1))) {
             assertThat(producer.cli("LPUSH", "jobs", "first")).isEqualTo("(integer) 1");
             cluster.isolate(cluster.p1);

@@ -89,6 +89,8 @@ final class Edits {
                     Edit.replace("cpuTime()Lio/granary/node/system/Machine$CpuTime;", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/features/following/link/Journal", List.of(
                     Edit.replace("bootId()Ljava/lang/String;", Edit.forwardTo(SIMULATOR)))),
+            entry("io/granary/node/client/SendQueue", List.of(
+                    Edit.replace("bytes(Lio/netty/channel/Channel;)J", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",
                     (code, call) -> code.invokestatic(SIMULATOR, "currentThread", call.typeSymbol())))),
             entry("io/granary/node/cluster/GossipDriver", List.of(Edit.ofCalls("io/granary/gossip/machine/Gossip.handle", (code, call) ->

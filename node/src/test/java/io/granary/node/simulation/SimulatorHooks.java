@@ -3,7 +3,10 @@ package io.granary.node.simulation;
 import io.granary.gossip.Input;
 import io.granary.gossip.Output;
 import io.granary.gossip.machine.Gossip;
+import io.granary.node.client.SendQueue;
 import io.granary.node.system.Machine;
+import io.netty.channel.Channel;
+import io.netty.channel.nio.AbstractNioChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -54,6 +57,12 @@ public final class SimulatorHooks {
 
     public static Machine.CpuTime cpuTime() {
         return new Machine.CpuTime(0, 0);
+    }
+
+    /** See {@link SendQueue}. */
+    public static long bytes(Channel channel) {
+        return channel.unsafe() instanceof AbstractNioChannel.NioUnsafe nio && nio.ch() instanceof SimulatedSocketChannel simulated
+                ? ((TcpSocket) simulated.endpoint()).sendQueue() : SendQueue.UNKNOWN;
     }
 
     public static void log(byte[] lines) {

@@ -1,5 +1,6 @@
 package io.granary.node.simulation;
 
+import io.granary.node.client.SendQueue;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
@@ -8,6 +9,7 @@ import java.nio.channels.SelectionKey;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One end of a connection, with the rules of TCP. Packets arrive in order, after a delay. A packet that cannot pass is sent again later,
@@ -17,6 +19,7 @@ final class TcpSocket extends Endpoint {
 
     private static final String RESET = "Connection reset by peer";
     private static final String REFUSED = "Connection refused";
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(13);
 
     private final Queue<Packet> outgoing = new ArrayDeque<>();
     private final Queue<ByteBuffer> received = new ArrayDeque<>();
@@ -28,6 +31,9 @@ final class TcpSocket extends Endpoint {
     private boolean connected;
     /** The bytes that the peer has not read yet. */
     private int unread;
+    /** The bytes that have not reached the peer, and since when none of them has. */
+    private int unacknowledged;
+    private long progressNanos;
     private boolean inputEnded;
     private boolean outputEnded;
     private long stalledUntilNanos;
@@ -113,10 +119,14 @@ final class TcpSocket extends Endpoint {
     }
 
     private void sendBytes(ByteBuffer piece) {
+        progressNanos = unacknowledged == 0 ? network.scheduler().nowNanos() : progressNanos;
+        unacknowledged += piece.remaining();
         send(piece.remaining(), () -> {
             if (peer.closed || peer.failure != null) {
                 peer.send(() -> fail(RESET));
             } else {
+                unacknowledged -= piece.remaining();
+                progressNanos = network.scheduler().nowNanos();
                 peer.received.add(piece);
                 peer.signal.fire();
             }
@@ -146,6 +156,12 @@ final class TcpSocket extends Endpoint {
         }
         peer.unread -= count;
         return count;
+    }
+
+    /** See {@link SendQueue}. An acknowledgement takes no time. */
+    long sendQueue() {
+        boolean silent = unacknowledged > 0 && network.scheduler().nowNanos() - progressNanos > SILENCE_NANOS;
+        return failure != null ? SendQueue.RESET : silent ? SendQueue.SILENT : unacknowledged;
     }
 
     int available() {

@@ -132,6 +132,11 @@ public final class RdbWriter implements SnapshotWriter {
             text(CompressionField.NAME);
             string(CompressionField.bytes(state), out);
         }
+        for (byte[] delivery : origin.deliveries()) {
+            out.unsignedByte(RdbFormat.AUX);
+            text(RdbOrigin.DELIVERY);
+            string(delivery, out);
+        }
     }
 
     /** Writes the code of a function library. All libraries come before all keys. */

@@ -2,6 +2,7 @@ package io.granary.slots.command;
 
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.RecordPrefetch;
@@ -366,6 +367,23 @@ public class SlotCall extends KeyLookup {
                 buffer.clear();
             }
         }
+    }
+
+    // ---- pops ----
+
+    /** Whether a pop of this call gets a {@link Delivery delivery record}. If so, the call is {@link #recording}. */
+    protected boolean recordsPops() {
+        return false;
+    }
+
+    /** Whether the replicas may get delivery records. */
+    protected boolean logsDeliveries() {
+        return false;
+    }
+
+    /** Takes the record of a pop whose elements are in the reply. */
+    protected void delivers(Delivery record) {
+        // Subclasses override this if they record pops.
     }
 
     // ---- waiting ----

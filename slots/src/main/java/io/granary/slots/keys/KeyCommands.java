@@ -15,6 +15,7 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
@@ -85,6 +86,7 @@ public final class KeyCommands {
         SlotStore keys = call.store();
         int removed = 0;
         for (int i = 1; i < call.argc(); i++) {
+            DeliveryLog.cancel(call, i);
             // A replica hides expired keys, but removes them when its primary says so.
             long record = call.settings().keepExpired() ? call.find(keys, i) : call.live(keys, i);
             if (record != SlotStore.NONE) {

@@ -6,6 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** One database: the stores of its slots, which are created on first use, and the numbers of their keys. */
@@ -88,6 +89,7 @@ final class Database {
 
     /** The number of this database, which SWAPDB changes; -1 after another database has replaced this one. */
     volatile int index;
+    final AtomicInteger flushes = new AtomicInteger();
 
     /** @param used the number of slots, from {@code first} on, that can have keys */
     Database(

@@ -73,6 +73,7 @@ final class Flush {
             // much faster than slot by slot
             database.terms.clear();
         }
+        database.flushes.incrementAndGet();
         long removed = 0;
         for (int slot = 0; (slot = database.nextOccupied(slot, false)) < keyspace.slots(); slot++) {
             StripeLock lock = keyspace.lock(slot);

@@ -59,6 +59,7 @@ public final class Keyspace implements AutoCloseable {
     private final Compaction compaction;
     private final Compression compression;
     private final HiddenSlots hidden = new HiddenSlots();
+    private final Deliveries deliveries = new Deliveries(this);
     private final RandomKeys randomKeys = new RandomKeys(this);
     private final KeyEvents events = new KeyEvents();
     private final HeapShare heapShare = new HeapShare(HeapLimit.SEARCHES);
@@ -424,6 +425,10 @@ public final class Keyspace implements AutoCloseable {
     /** The slots whose keys are stored here, but invisible to clients. */
     public HiddenSlots hidden() {
         return hidden;
+    }
+
+    public Deliveries deliveries() {
+        return deliveries;
     }
 
     /**

@@ -21,7 +21,10 @@ public final class ReservedKeys {
 
     /** The beginning of the names with which a comparison marks a point of the replication log. No such key is stored. */
     public static final String MARK = "__granary:mark:";
+    /** The beginning of the names with which the replication log carries delivery records. No such key is stored. */
+    public static final String DELIVERY = "__granary:delivery:";
 
+    private static final byte[] DELIVERY_BYTES = DELIVERY.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] MARK_BYTES = MARK.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] REJECTED_BYTES = REJECTED.getBytes(StandardCharsets.US_ASCII);
@@ -32,7 +35,13 @@ public final class ReservedKeys {
 
     /** Whether a key is one of them. */
     public static boolean contains(MemorySegment key, long offset, int length) {
-        return isQueue(key, offset, length) || isHidden(key, offset, length) || isMark(key, offset, length);
+        return isQueue(key, offset, length) || isHidden(key, offset, length) || isMark(key, offset, length)
+                || isOfDelivery(key, offset, length);
+    }
+
+    /** Whether a name carries delivery records in the replication log. */
+    public static boolean isOfDelivery(MemorySegment key, long offset, int length) {
+        return length > DELIVERY_BYTES.length && beginsWith(DELIVERY_BYTES, key, offset);
     }
 
     /** Whether a name marks a point of the replication log. */

@@ -39,6 +39,7 @@ public final class SlotStore extends WritableRecords {
 
     private @Nullable KeyFollower follower;
     private long expiryPosition;
+    private int flushes;
 
     SlotStore(Database database, int slot, KeyHash keyHash, RemovedTrees removed) {
         super(database, slot, keyHash, removed);
@@ -125,6 +126,11 @@ public final class SlotStore extends WritableRecords {
         return size;
     }
 
+    /** A number that changes when the store is emptied, or when its database is flushed while the store is empty. */
+    int flushes() {
+        return flushes + database.flushes.get();
+    }
+
     /** Removes all keys without an event; the caller frees them. */
     void discard(Reclaimer later) {
         discard(later, DetachedTable.NOT_KEPT);
@@ -132,6 +138,7 @@ public final class SlotStore extends WritableRecords {
 
     /** Empties the store. Its table goes to {@code later}, unless a snapshot still has to read it. */
     private void discard(Reclaimer later, long nowMs) {
+        flushes++;
         SnapshotPart part = database.snapshot;
         SnapshotPart reader = part != null && marks.areWantedBy(part) ? part : null;
         database.stats.flushed(size());

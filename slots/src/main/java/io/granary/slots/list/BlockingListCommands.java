@@ -74,12 +74,9 @@ public final class BlockingListCommands {
         for (int i = 1; i < timeoutArg; i++) {
             ListValue list = ListValue.toWrite(call, i);
             if (list != null) {
-                ListCursor cursor = list.from(end == ListEnd.LEFT ? 0 : list.size() - 1, false);
-                cursor.next();
                 call.reply().array(2);
                 call.reply().bulk(request.bytes(), request.offset(i), request.length(i));
-                cursor.element().reply(call.reply());
-                ListCommands.removeAtEnd(call, i, list, end, 1);
+                ListCommands.popElements(call, i, list, end, 1);
                 if (call.recording()) {
                     call.rewrite(2).arg(end.popCommand).arg(request, i);
                 }

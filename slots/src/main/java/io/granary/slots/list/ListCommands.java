@@ -12,10 +12,12 @@ import static io.granary.slots.command.KeyFlag.RW;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.MultiPop;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.PoppedElements;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -87,6 +89,7 @@ public final class ListCommands {
         Request request = call.request();
         ListValue found = ListValue.toWrite(call, 1);
         if (found == null && onlyIfPresent) {
+            DeliveryLog.apply(call);
             call.reply().integer(0);
             return;
         }
@@ -124,28 +127,34 @@ public final class ListCommands {
         } else if (many) {
             popAndReply(call, 1, list, end, count);
         } else {
-            ListCursor first = list.readFrom(end == ListEnd.LEFT ? 0 : list.size() - 1, false);
-            first.next();
-            first.element().reply(call.reply());
-            removeAtEnd(call, 1, list, end, 1);
+            popElements(call, 1, list, end, 1);
         }
     }
 
     /** Replies the elements as an array, and removes them. */
     static void popAndReply(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
-        long size = list.size();
-        long popped = Math.min(count, size);
+        long popped = Math.min(count, list.size());
         call.reply().array(popped);
         if (popped > 0) {
-            ListCursor cursor = list.readFrom(end == ListEnd.LEFT ? 0 : size - 1, end == ListEnd.RIGHT);
-            for (long i = 0; i < popped && cursor.next(); i++) {
-                cursor.element().reply(call.reply());
-            }
-            removeAtEnd(call, keyArg, list, end, popped);
+            popElements(call, keyArg, list, end, popped);
         }
     }
 
-    static void removeAtEnd(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
+    /** Replies elements one by one, and removes them. The list must have this many. */
+    static void popElements(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
+        PoppedElements.Builder popped = DeliveryLog.beginPop(call, end.origin, list.record());
+        ListCursor cursor = list.readFrom(end == ListEnd.LEFT ? 0 : list.size() - 1, end == ListEnd.RIGHT && count > 1);
+        for (long i = 0; i < count && cursor.next(); i++) {
+            cursor.element().reply(call.reply());
+            if (popped != null) {
+                popped.add(cursor.element());
+            }
+        }
+        removeAtEnd(call, keyArg, list, end, count);
+        DeliveryLog.endPop(call, popped);
+    }
+
+    private static void removeAtEnd(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
         long size = list.size();
         // The last elements go with their key. A job queue would otherwise move its record for each job.
         if (count < size) {

@@ -10,10 +10,12 @@ import static io.granary.slots.command.KeyFlag.RW;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.MultiPop;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.PoppedElements;
 import java.util.List;
 
 /** The commands that remove the members with the lowest or the highest scores and return them. */
@@ -81,6 +83,7 @@ public final class SortedSetPopCommands {
     /** Removes members and replies them with their scores, as pairs if requested. The set must have this many members. */
     static void popAndReply(SlotCall call, int keyArg, SortedSetValue set, ScoreEnd end, long count, boolean pairs) {
         long size = set.size();
+        PoppedElements.Builder popped = DeliveryLog.beginPop(call, PoppedElements.Origin.SORTED_SET, set.record());
         SortedSetCursor cursor = set.cursor(end == ScoreEnd.MIN ? 0 : size - 1, count, end == ScoreEnd.MAX);
         while (cursor.next()) {
             if (pairs) {
@@ -88,8 +91,12 @@ public final class SortedSetPopCommands {
             }
             cursor.member().reply(call.reply());
             call.reply().dbl(cursor.score());
+            if (popped != null) {
+                popped.add(cursor.member(), cursor.score());
+            }
         }
         MemberRemoval.remove(call, keyArg, set, end == ScoreEnd.MIN ? 0 : size - count, count, end.event);
+        DeliveryLog.endPop(call, popped);
     }
 
     private static void zmpop(SlotCall call) {

@@ -30,8 +30,8 @@ public final class Inheritance {
     }
 
     /**
-     * Raises the persistence and the pop delivery of a new replica to those of its primary, in a cluster with named voters and a write
-     * quorum. Call this before the replica confirms writes. Returns what the operator still has to do; empty if no setting was missing.
+     * Raises the persistence of a new replica to those of its primary, in a cluster with named voters and a write quorum. Call this before
+     * the replica confirms writes. Returns what the operator still has to do; empty if no setting was missing.
      */
     public Optional<String> copySettings(NodeReport primary) throws IOException {
         if (!survey.voters().areNamed() || ClusterPromise.counted(primary) < 0 || !newcomer.isGranary()) {
@@ -54,10 +54,6 @@ public final class Inheritance {
         List<String> missing = new ArrayList<>();
         if (Durability.of(primary).exceeds(replica)) {
             missing.add(Durability.of(primary).settings);
-        }
-        if (primary.info().text(ClusterPops.FIELD).equals("at-least-once")
-                && replica.info().text(ClusterPops.FIELD).equals("at-most-once")) {
-            missing.add("pop-delivery at-least-once");
         }
         if (Outage.replicasToWrite(primary) > Outage.replicasToWrite(replica)) {
             missing.add("min-replicas-to-write " + Outage.replicasToWrite(primary));

@@ -41,7 +41,7 @@ public final class LocalNode {
     private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
     private static final Set<String> PERSISTENCE =
-            Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "pop-delivery", "cluster-promise");
+            Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "cluster-promise");
 
     private static final String CLUSTER_LINES = """
             cluster-enabled yes

@@ -8,7 +8,7 @@ import picocli.CommandLine.TypeConversionException;
 /** A value of {@code granary up --shape}. The names and settings are those of the Helm chart. */
 enum LocalShape {
     CACHE(1, 0, "cluster-enabled no", "maxmemory auto", "maxmemory-policy allkeys-hits", "save \"\""),
-    THREE_NODES(3, 2, "pop-delivery at-least-once"),
+    THREE_NODES(3, 2),
     SHARDED(6, 1);
 
     /** An existing cache starts without these lines, too. The limit is the chart's default memory of a pod. */

@@ -9,7 +9,6 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Blackout;
 import io.granary.tools.cluster.Checkup;
-import io.granary.tools.cluster.ClusterPops;
 import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Difference;
 import io.granary.tools.cluster.Finding;
@@ -80,7 +79,6 @@ final class StatusCommand implements Callable<Integer> {
             }
             Survival.of(survey).ifPresent(survival -> screen.say("Survives: " + survival.withAdvice()));
             Blackout.of(survey).ifPresent(blackout -> screen.say("Power cut: " + blackout.text()));
-            ClusterPops.of(survey).ifPresent(pops -> screen.say("Pops: " + pops.text()));
             SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
@@ -223,7 +221,6 @@ final class StatusCommand implements Callable<Integer> {
         if (survey.voters().areNamed()) {
             facts.put("voters", survey.voters().facts());
         }
-        ClusterPops.of(survey).ifPresent(pops -> facts.put("pops", pops.word()));
         Survival.of(survey).ifPresent(survival -> facts.put("survives", survival.facts()));
         Blackout.of(survey).ifPresent(blackout -> facts.put("power_cut", blackout.facts()));
         SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));

@@ -164,7 +164,7 @@ class LocalClusterTest {
     @Test
     void aNewNodeInheritsThePersistenceOfTheCluster() throws IOException {
         Path data = folder.resolve("data");
-        List<String> persistence = List.of("appendonly yes", "appendfsync always", "save \"\"", "pop-delivery at-least-once");
+        List<String> persistence = List.of("appendonly yes", "appendfsync always", "save \"\"");
         LocalCluster.of(data, 7301, 3).configure(Access.within(TIMEOUT_MS), _ -> persistence);
         LocalCluster.resumed(data, null, 4).configure(Access.within(TIMEOUT_MS), _ -> List.of());
         assertThat(Files.readAllLines(new LocalNode(data, 7304).configuration())).containsAll(persistence);

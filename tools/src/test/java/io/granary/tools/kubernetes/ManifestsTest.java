@@ -168,7 +168,6 @@ class ManifestsTest {
         Configuration node = three.configuration(volume, false);
 
         assertThat(node.choice("appendfsync").value()).isEqualTo("always");
-        assertThat(node.choice("pop-delivery").value()).isEqualTo("at-least-once");
         assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(pods.getReplicas()).isEqualTo(3);
         assertThat(node.text("cluster-seed-nodes").value()).contains("granary-2.").doesNotContain("granary-3.");
         assertThat(three.all(NetworkPolicy.class).getFirst().spec().ingress()).filteredOn(rule -> rule.from() == null).singleElement()

@@ -114,7 +114,7 @@ class DiagnosisTest extends WithOperator {
 
     @Simulated
     void aStandalonePortLacksNoSettingOfItsCluster() throws IOException {
-        try (Site site = new Site(folders, Setting.IN_MEMORY, NODE_TIMEOUT_MS, 3, 1, List.of("--pop-delivery", "at-least-once"))) {
+        try (Site site = new Site(folders, Setting.IN_MEMORY, NODE_TIMEOUT_MS, 3, 1, List.of("--min-replicas-max-lag", "20"))) {
             site.form();
             fill(site);
             for (SimulatedServer server : site.shards().getFirst()) {

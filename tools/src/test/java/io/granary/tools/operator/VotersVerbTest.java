@@ -125,7 +125,6 @@ class VotersVerbTest extends WithOperator {
         List<String> commands = List.of("del-node @0 @2", "add-node @3 @0 --replica");
         for (List<String> order : List.of(commands, commands.reversed())) {
             try (Site site = threeNodes()) {
-                type(site, 0, "call @0 CONFIG SET pop-delivery at-least-once");
                 Clients clients = new Clients(site);
                 clients.fill();
                 lose(site, 2);
@@ -133,7 +132,7 @@ class VotersVerbTest extends WithOperator {
                 type(site, 0, order.getFirst());
                 assertThat(voters(type(site, 0, order.getLast()))).containsExactly("@0", "@1", "@3");
                 Pause.ms(3L * NODE_TIMEOUT_MS);
-                assertThat(type(site, 0, "call @0 INFO promise --only-node @3")).contains("aof_fsync:always", "pop_delivery:at-least-once");
+                assertThat(type(site, 0, "call @0 INFO promise --only-node @3")).contains("aof_fsync:always");
                 assertThat(type(site, 0, "check @0")).doesNotContain("warning");
 
                 lose(site, 0);

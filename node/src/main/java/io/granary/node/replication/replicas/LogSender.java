@@ -36,8 +36,6 @@ final class LogSender {
     /** Whether this sender had nothing to send. Then the next writer wakes it. */
     private final AtomicBoolean idle = new AtomicBoolean();
     private boolean flushing;
-    /** Whether the next round was postponed for a pop. */
-    private boolean awaitsPop;
     private boolean started;
 
     /** @param onLost gets the reason when the next bytes are no longer there */
@@ -94,14 +92,13 @@ final class LogSender {
         if (first && hasFreshRound() && channel.eventLoop().inEventLoop()) {
             send();
         }
-        boolean more = idle.get() && (reader.sendableEnd() > offset || acknowledgements.asks());
+        boolean more = idle.get() && (reader.end() > offset || acknowledgements.asks());
         if (more && idle.compareAndSet(true, false)) {
             if (!first || !channel.eventLoop().inEventLoop()) {
                 sendSoon();
                 return;
             }
-            awaitsPop = reader.isHeld();
-            if (gathering.isCalm() && !awaitsPop) {
+            if (gathering.isCalm()) {
                 send();
             } else {
                 sendSoon();
@@ -131,8 +128,6 @@ final class LogSender {
 
     /** Sends a round, unless the previous one is still on its way. Call this on the event loop. */
     void send() {
-        boolean hasPop = awaitsPop;
-        awaitsPop = false;
         if (!closed && reader != null && spool.failure() != null) {
             onLost.accept(spool.failure());
             return;
@@ -142,7 +137,7 @@ final class LogSender {
         }
         acknowledgements.askForThoseWhoWait();
         long from = offset;
-        long to = reader.sendableEnd();
+        long to = reader.end();
         ByteBuf part = spool.poll();
         if (part == null) {
             if (!spool.awaitsDisk()) {
@@ -151,7 +146,7 @@ final class LogSender {
             return;
         }
         if (mayGather(from, to)) {
-            gathering.begin(hasPop);
+            gathering.begin();
         } else {
             gathering.awaitSleep();
         }

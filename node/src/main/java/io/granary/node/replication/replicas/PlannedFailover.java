@@ -116,6 +116,7 @@ public final class PlannedFailover {
     private void settle(long begun) {
         barrier.await();
         changes.settle();
+        barrier.settlePops();
         synchronized (this) {
             if (stage == Stage.WAITING && attempt == begun) {
                 if (barrier.transferring() && !(late() && force)) {

@@ -101,7 +101,6 @@ public final class Replicas {
         upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good,
                 throttle, condition.budget(), clock, log);
         history.onMore(this::streamed);
-        history.forReplicas().onAdvance(this::wake);
         snapshots.onEnd(fullSyncs::look);
         keyspace.onFlush(database -> {
             if (database == Keyspace.ALL) {

@@ -15,9 +15,6 @@ import java.util.function.LongSupplier;
  * microseconds after the last one is delayed. It leaves when this period is over, or when the event loop goes to sleep. The bytes wait in
  * the operating system and not in this process ({@code TCP_CORK}, see tcp(7)). So they are sent even if the process is killed meanwhile.
  *
- * <p>Clients do not read a job from a replica once a worker has taken it. So a send with a pop is delayed even if the event loop is calm or
- * goes to sleep, together with the other writes of its turn. The next send without a pop ends this exception.
- *
  * <p>Only connections of epoll support this; on others all bytes leave at once. Used on the event loop of the connection.
  */
 final class SendGathering {
@@ -62,24 +59,18 @@ final class SendGathering {
         return loop.calmTurns() != leftCalmTurns;
     }
 
-    /**
-     * Called before bytes are written for which no client waits.
-     *
-     * @param hasPop whether they were postponed for a pop
-     */
-    void begin(boolean hasPop) {
+    /** Called before bytes are written for which no client waits. */
+    void begin() {
         long now = nanos.getAsLong();
-        if (!gathers && (hasPop || !isCalm()) && now - leftNanos < PERIOD_NANOS && cork(true)) {
+        if (!gathers && !isCalm() && now - leftNanos < PERIOD_NANOS && cork(true)) {
             gathers = true;
             lookLater(now);
         } else if (!gathers) {
             left(now);
-        } else if (!hasPop && !awaitsSleep && isCalm()) {
+        } else if (!awaitsSleep && isCalm()) {
             end(now);
         }
-        if (!hasPop) {
-            awaitSleep();
-        }
+        awaitSleep();
     }
 
     /** Called after these bytes were written. If the period is over, they leave with the collected ones. */

@@ -11,7 +11,7 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
 
     @Override
     public @Nullable ByteBuf next() {
-        int bytes = Math.clamp(reader.sendableEnd() - reader.offset(), 0, Integer.MAX_VALUE);
+        int bytes = Math.clamp(reader.end() - reader.offset(), 0, Integer.MAX_VALUE);
         return bytes == 0 ? null : reader.next(bytes);
     }
 

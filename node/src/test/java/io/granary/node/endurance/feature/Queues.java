@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Blocked clients take jobs from lists and from a stream. They get no job that was never added. If the cluster keeps all acknowledged
- * writes, they get no job twice, and a job is lost only with the reply of a BLPOP.
+ * writes, a job is lost only with the reply of a BLPOP, and only the last job before a fault is popped twice.
  */
 final class Queues implements ProductionFeature {
 
@@ -73,6 +73,10 @@ final class Queues implements ProductionFeature {
         private final Set<String> taken = new HashSet<>();
         /** The requests for a job that have got no reply. */
         private int unanswered;
+        /** The jobs after which a request has failed, or has gone to another node. */
+        private final Set<String> repeatable = new HashSet<>();
+        private String latest = "";
+        private int latestPort;
 
         Queue(Kind kind, String key) {
             this.kind = kind;
@@ -90,10 +94,17 @@ final class Queues implements ProductionFeature {
 
         void take(ClusterClient client) throws IOException {
             unanswered++;
+            boolean added = repeatable.add(latest);
             List<String> jobs = jobs(client.askFor(key, words(kind.take, key)));
             unanswered--;
+            if (added && client.lastOwnerOf(key) == latestPort) {
+                repeatable.remove(latest);
+            }
+            latestPort = client.lastOwnerOf(key);
             for (String job : jobs) {
-                assertThat(taken.add(job) || load.safety() != Safety.ACKNOWLEDGED).as("%s of %s is taken once", job, key).isTrue();
+                assertThat(taken.add(job) || (kind == Kind.POPPED && repeatable.contains(job)) || load.safety() != Safety.ACKNOWLEDGED)
+                        .as("%s of %s is taken once", job, key).isTrue();
+                latest = job;
             }
         }
 
@@ -124,7 +135,8 @@ final class Queues implements ProductionFeature {
             assertThat(missing.stream().filter(job -> !taken.contains(job))).as("the lost jobs of %s", key)
                     .hasSizeLessThanOrEqualTo(unanswered);
             if (load.safety() == Safety.ACKNOWLEDGED) {
-                assertThat(kept.stream().filter(taken::contains)).as("the jobs of %s that were taken and have returned", key).isEmpty();
+                assertThat(kept.stream().filter(job -> taken.contains(job) && !repeatable.contains(job) && !job.equals(latest)))
+                        .as("the jobs of %s that were taken and have returned", key).isEmpty();
             }
         }
     }

@@ -95,31 +95,6 @@ class LogSenderTest {
         assertThat(connection.received(3)).isEqualTo("aaa");
     }
 
-    @Test
-    void aPushIsSentTogetherWithThePopOfTheWorkerThatItHasWoken() throws Exception {
-        connection.run(() -> {
-            connection.turnCalmly();
-            log.append("push".getBytes(StandardCharsets.US_ASCII));
-            Runnable workerHasReply = log.hold(false);
-            log.append("pop".getBytes(StandardCharsets.US_ASCII));
-            sender.wake(true);
-            assertThat(sender.behind()).isEqualTo("pushpop".length());
-            workerHasReply.run();
-        });
-        assertThat(connection.received(7)).isEqualTo("pushpop");
-    }
-
-    @Test
-    void aPushDoesNotWaitForAWorkerWhoseReplyIsLate() throws Exception {
-        connection.run(() -> {
-            connection.turnCalmly();
-            log.append("push".getBytes(StandardCharsets.US_ASCII));
-            log.hold(false);
-            sender.wake(true);
-        });
-        assertThat(connection.received(4)).isEqualTo("push");
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {LogSender.PROMPT_BYTES, LogSender.PROMPT_BYTES_MAX})
     void aBusyEventLoopSendsManyNewBytesAtOnce(int length) throws Exception {

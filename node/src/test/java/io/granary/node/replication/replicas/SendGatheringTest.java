@@ -30,11 +30,7 @@ class SendGatheringTest {
     }
 
     private void write(String text) {
-        write(text, false);
-    }
-
-    private void write(String text, boolean hasPop) {
-        connection.gathering().begin(hasPop);
+        connection.gathering().begin();
         connection.sender().writeAndFlush(ByteBufUtil.writeAscii(connection.sender().alloc(), text));
         connection.gathering().written();
     }
@@ -74,31 +70,6 @@ class SendGatheringTest {
         connection.rest();
         assertThat(connection.gathers()).as("nothing waits while the event loop sleeps").isFalse();
         assertThat(connection.received(5)).isEqualTo("aaabc");
-    }
-
-    @Test
-    void takenJobsWaitThroughASleepUntilThePeriodEndsOrAnotherWriteFollows() throws Exception {
-        for (String job : new String[] {"a", "b", "c"}) {
-            connection.run(() -> write(job, true));
-            connection.rest();
-        }
-        assertThat(connection.gathers()).isTrue();
-        connection.pass(1);
-        connection.settle();
-        assertThat(connection.gathers()).isFalse();
-
-        connection.run(() -> write("d", true));
-        connection.rest();
-        assertThat(connection.gathers()).isTrue();
-        connection.run(() -> write("e"));
-        assertThat(connection.gathers()).as("a client may read this write from the replica").isFalse();
-
-        connection.run(() -> write("f", true));
-        connection.run(connection.gathering()::awaitSleep);
-        assertThat(connection.gathers()).isTrue();
-        connection.rest();
-        assertThat(connection.gathers()).as("after a large round").isFalse();
-        assertThat(connection.received(6)).isEqualTo("abcdef");
     }
 
     @Test

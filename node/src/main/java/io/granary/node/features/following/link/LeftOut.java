@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.SearchDefinitions;
 import io.granary.resp.Request;
+import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.keyspace.ReservedKeys;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.Locale;
  * The filter of what is not copied: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with {@code *}
  * is a prefix. Pub/sub messages and the definitions of search indexes are always left out, because they change no key. The take-over lists
  * the indexes ({@link ShardWrites}). The markers with which the upstream has followed another server are left out, too, because they would
- * overwrite those of this cluster.
+ * overwrite those of this cluster. Delivery records belong to the clients of the upstream.
  */
 final class LeftOut {
 
@@ -52,6 +53,7 @@ final class LeftOut {
     boolean hasCommand(Request request) {
         return SearchDefinitions.contain(request) || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH")
                 || (request.count() > 1 && ReservedKeys.isOfFollowing(request.bytes(), request.offset(1), request.length(1)))
+                || DeliveryLog.contains(request)
                 || (!commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT)));
     }
 

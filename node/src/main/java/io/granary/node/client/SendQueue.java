@@ -1,0 +1,57 @@
+package io.granary.node.client;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.unix.RawUnixChannelOption;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/** Asks Linux how much of what a socket has taken the peer has not acknowledged. */
+public final class SendQueue {
+
+    /** The system does not tell. */
+    public static final long UNKNOWN = -1;
+    /** The connection was reset, which has emptied the queue. */
+    public static final long RESET = -2;
+    /** The peer has not answered for so long that it is regarded as dead. */
+    public static final long SILENT = -3;
+
+    /** The pauses double from at least 200 ms, so these take at least 12 s. A peer that only does not read causes none. */
+    private static final int RETRANSMISSIONS_MAX = 6;
+
+    // <linux/tcp.h>: the option TCP_INFO, and the offsets in struct tcp_info
+    private static final int IPPROTO_TCP = 6;
+    private static final int TCP_INFO = 11;
+    private static final int TCP_CLOSE = 7;
+    private static final int STATE = 0;
+    private static final int RETRANSMITS = 2;
+    private static final int SND_MSS = 16;
+    private static final int UNACKED = 24;
+    private static final int NOTSENT_BYTES = 144;
+    private static final RawUnixChannelOption OPTION =
+            new RawUnixChannelOption("TCP_INFO", IPPROTO_TCP, TCP_INFO, NOTSENT_BYTES + Integer.BYTES);
+    private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
+
+    private SendQueue() {}
+
+    /** An upper bound for the unacknowledged bytes, which is 0 if there are none, or one of the constants. A system call. */
+    static long bytes(Channel channel) {
+        ByteBuffer info;
+        try {
+            info = LINUX && channel instanceof SocketChannel ? channel.config().getOption(OPTION) : null;
+        } catch (ChannelException _) {
+            // another thread has closed the socket, or a sandbox lacks the option
+            return UNKNOWN;
+        }
+        if (info == null) {
+            return UNKNOWN;
+        }
+        info.clear().order(ByteOrder.nativeOrder());
+        if (info.get(STATE) == TCP_CLOSE) {
+            return RESET;
+        }
+        return Byte.toUnsignedInt(info.get(RETRANSMITS)) >= RETRANSMISSIONS_MAX ? SILENT
+                : (long) info.getInt(UNACKED) * info.getInt(SND_MSS) + info.getInt(NOTSENT_BYTES);
+    }
+}

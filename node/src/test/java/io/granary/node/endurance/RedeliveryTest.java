@@ -1,0 +1,323 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
+import io.granary.slots.kit.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+
+/** An element returns to its queue if the reply to its pop does not arrive, and only then. */
+@Tag("system")
+class RedeliveryTest {
+
+    private static final int NODE_TIMEOUT_MS = 1000;
+    /** Longer than any step of a redelivery. */
+    private static final int SETTLE_MS = 3000;
+    /** Long enough for a pop to reach the replicas and their disks. */
+    private static final int POP_MS = 200;
+    /** Longer than a planned change waits for a client that does not read. */
+    private static final int SLOW_SYNC_MS = 1500;
+
+    private final List<Connection> workers = new ArrayList<>();
+    private DurableCluster cluster;
+    private JvmNode primary;
+    private List<JvmNode> replicas;
+
+    @BeforeEach
+    void start() {
+        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb");
+        primary = cluster.p1;
+        replicas = List.of(cluster.node(1), cluster.node(2));
+        assertThat(primary.ask("RPUSH", "{b}list", "a", "b", "c", "d")).isEqualTo("4");
+    }
+
+    @AfterEach
+    void stop() {
+        workers.forEach(Connection::close);
+        cluster.close();
+    }
+
+    private Connection worker(int port) {
+        Connection worker = Connection.raw(port);
+        workers.add(worker);
+        assertThat(worker.cli("PING")).isEqualTo("PONG");
+        return worker;
+    }
+
+    /** Each request runs on a connection of its own and is confirmed, but the network holds its reply back. */
+    private void popWithoutReplies(String... requests) {
+        List<Connection> own = Stream.of(requests).map(_ -> worker(primary.port())).toList();
+        primary.host().cutTowards(Simulation.outside());
+        for (int i = 0; i < requests.length; i++) {
+            own.get(i).send(requests[i] + "\r\n");
+            Pause.ms(POP_MS);
+        }
+    }
+
+    private void losePower(List<JvmNode> nodes) {
+        DurableCluster.fail(nodes, true);
+        primary.host().healTowards(Simulation.outside());
+    }
+
+    private void awaitSuccessor() {
+        cluster.await("a replica takes over", () -> replicas.stream().anyMatch(each -> each.view().isMine(DurableCluster.SLOT)));
+    }
+
+    private static String cli(int port, String request) {
+        try (Connection client = Connection.raw(port)) {
+            return client.cli(request.split(" ", -1)).replaceAll("\\d+\\) |\"", "").replace('\n', ' ');
+        }
+    }
+
+    private String atOwner(String request) {
+        return cli(cluster.owner().port(), request);
+    }
+
+    private String settledList() {
+        Pause.ms(SETTLE_MS);
+        return atOwner("LRANGE {b}list 0 -1");
+    }
+
+    @Simulated
+    void aSuccessorReturnsEachElementToItsPlace() {
+        primary.ask("ZADD", "{b}set", "-inf", "low", "0.1", "middle", "2", "high");
+        primary.ask("RPUSH", "{b}brief", "x");
+        primary.ask("EXPIRE", "{b}brief", "1000");
+        popWithoutReplies("LPOP {b}list", "BLPOP {b}list 0", "RPOP {b}list 2", "ZPOPMIN {b}set 2", "BZPOPMAX {b}set 0",
+                "MULTI\r\nLMPOP 1 {b}brief LEFT\r\nEXEC");
+        assertThat(cli(replicas.getFirst().port(), "DBSIZE")).as("keys at a replica").isEqualTo("(integer) 0");
+        losePower(List.of(primary));
+        awaitSuccessor();
+
+        assertThat(settledList()).isEqualTo("a b c d");
+        assertThat(atOwner("ZRANGE {b}set 0 -1 WITHSCORES")).isEqualTo("low -inf middle 0.1 high 2");
+        assertThat(atOwner("TTL {b}brief")).matches("\\(integer\\) 9\\d\\d");
+        assertThat(atOwner("DBSIZE")).isEqualTo("(integer) 3");
+    }
+
+    @Simulated
+    void aSuccessorRepeatsNoPopWhoseReplyHasArrived() {
+        Connection worker = worker(primary.port());
+        assertThat(worker.cli("LPOP", "{b}list")).contains("a");
+        Pause.ms(POP_MS);
+        assertThat(worker.cli("LPOP", "{b}list")).contains("b");
+        primary.host().cutTowards(Simulation.outside());
+        worker.request("LPOP", "{b}list");
+        Pause.ms(POP_MS);
+        losePower(List.of(primary));
+        awaitSuccessor();
+        assertThat(settledList()).isEqualTo("c d");
+    }
+
+    @Simulated
+    void theRecordsSurviveAPowerCutInTheLogAndInARewrittenFile() {
+        List<Connection> operators = cluster.nodes().stream().map(node -> worker(node.port())).toList();
+        Connection later = worker(primary.port());
+        popWithoutReplies("LPOP {b}list");
+        operators.forEach(each -> each.request("BGREWRITEAOF"));
+        Pause.ms(SETTLE_MS);
+        later.request("LPOP", "{b}list");
+        Pause.ms(POP_MS);
+        losePower(cluster.nodes());
+        cluster.startAllBut(List.of());
+        cluster.awaitCountedReplicas();
+        assertThat(cluster.owner().ask("INFO", "persistence")).contains("rdb_last_load_keys_loaded:1");
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void nothingReturnsIntoADeletedQueue() {
+        primary.ask("RPUSH", "{b}emptied", "x");
+        popWithoutReplies("LPOP {b}list", "LPOP {b}emptied", "DEL {b}list", "UNLINK {b}emptied");
+        losePower(List.of(primary));
+        awaitSuccessor();
+        Pause.ms(SETTLE_MS);
+        assertThat(atOwner("DBSIZE")).isEqualTo("(integer) 0");
+    }
+
+    @Simulated
+    void nothingReturnsAfterAFlush() {
+        primary.ask("RPUSH", "{a}emptied", "x");
+        popWithoutReplies("LPOP {b}list", "LPOP {a}emptied", "FLUSHALL");
+        losePower(List.of(primary));
+        awaitSuccessor();
+        Pause.ms(SETTLE_MS);
+        assertThat(atOwner("DBSIZE")).isEqualTo("(integer) 0");
+    }
+
+    @Simulated
+    void theJobOfAWorkerThatHasGivenUpWakesAnotherOneOnAFullNode() {
+        primary.ask("RPUSH", "{b}one", "job");
+        Connection impatient = worker(primary.port());
+        Connection patient = worker(primary.port());
+        assertThat(primary.ask("CONFIG", "SET", "maxmemory", "1")).isEqualTo("OK");
+        replicas.forEach(JvmNode::pause);
+        assertThat(impatient.request("BRPOP", "{b}one", "0").isSilent(POP_MS)).isTrue();
+        patient.request("BRPOP", "{b}one", "0");
+        impatient.close();
+        Pause.ms(POP_MS);
+        replicas.forEach(JvmNode::resume);
+        assertThat(patient.timeoutMs(SETTLE_MS).reply()).contains("job");
+    }
+
+    @Simulated
+    void aPopThatIsAnsweredWithAnErrorKeepsItsElement() {
+        Connection worker = worker(primary.port());
+        replicas.forEach(JvmNode::pause);
+        assertThat(worker.timeoutMs(10 * SETTLE_MS).cli("LPOP", "{b}list")).contains("UNCONFIRMED");
+        replicas.forEach(JvmNode::resume);
+        cluster.awaitCountedReplicas();
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void aClientThatReadsItsReplyAndLeavesRepeatsNothing() {
+        int forwarding = openPort(replicas.getFirst());
+        assertThat(cli(forwarding, "RPUSH {b}list a b c d")).isEqualTo("(integer) 4");
+        for (int port : List.of(primary.port(), forwarding)) {
+            assertThat(cli(port, "LPOP {b}list")).isEqualTo("a");
+            Connection resetting = worker(port);
+            assertThat(resetting.cli("LPOP", "{b}list")).contains("b");
+            resetting.reset();
+            Connection halfClosed = worker(port).request("LPOP", "{b}list");
+            halfClosed.sendNoMore();
+            assertThat(halfClosed.rest()).contains("c");
+            Pause.ms(3 * SETTLE_MS);
+            assertThat(cli(port, "LRANGE {b}list 0 -1")).isEqualTo("d");
+        }
+    }
+
+    @Simulated
+    void aDeadBlockedWorkerDoesNotKeepTheNextJob() {
+        int forwarding = openPort(replicas.getFirst());
+        int other = openPort(replicas.getLast());
+        worker(openPort(primary)).request("BRPOP", "jobs", "0");
+        worker(forwarding).request("BRPOP", "jobs", "0");
+        Pause.ms(POP_MS);
+        List.of(primary, replicas.getFirst()).forEach(node -> node.host().cutTowards(Simulation.outside()));
+        Connection live = worker(other);
+        assertThat(live.cli("LPUSH", "jobs", "first", "second")).isEqualTo("(integer) 2");
+        live.timeoutMs(10 * SETTLE_MS);
+        assertThat(live.cli("BRPOP", "jobs", "20") + live.cli("BRPOP", "jobs", "20")).contains("first", "second");
+    }
+
+    @Simulated
+    void aForwardingNodeThatHangsAndCrashesLosesNoJob() {
+        JvmNode forwarder = replicas.getFirst();
+        int forwarding = openPort(forwarder);
+        int direct = openPort(primary);
+        Connection served = worker(forwarding).request("BRPOP", "jobs", "0");
+        Pause.ms(POP_MS);
+        worker(forwarding).request("BRPOP", "jobs", "0");
+        Pause.ms(POP_MS);
+        cli(direct, "LPUSH jobs delivered");
+        assertThat(served.reply()).contains("delivered");
+        Pause.ms(POP_MS);
+
+        forwarder.pause();
+        cli(direct, "LPUSH jobs stuck");
+        Pause.ms(POP_MS);
+        forwarder.kill();
+        Pause.ms(SETTLE_MS);
+        assertThat(cli(direct, "LRANGE jobs 0 -1")).isEqualTo("stuck");
+    }
+
+    @Simulated
+    void aForwardingNodeThatLosesPowerForGoodLosesNoJob() {
+        int direct = openPort(primary);
+        worker(openPort(replicas.getFirst())).request("BRPOP", "jobs", "0");
+        Pause.ms(POP_MS);
+        DurableCluster.fail(List.of(replicas.getFirst()), true);
+        assertThat(cli(direct, "LPUSH jobs mail")).isEqualTo("(integer) 1");
+        assertThat(worker(direct).timeoutMs(10 * SETTLE_MS).cli("BRPOP", "jobs", "20")).contains("mail");
+    }
+
+    @Simulated
+    void aMonitorAtAReplicaSeesNoRecord() {
+        Connection monitor = worker(replicas.getFirst().port());
+        assertThat(monitor.cli("MONITOR")).isEqualTo("OK");
+        assertThat(atOwner("LPOP {b}list")).isEqualTo("a");
+        Pause.ms(POP_MS);
+        assertThat(atOwner("SET {b}last 1")).isEqualTo("OK");
+        StringBuilder seen = new StringBuilder();
+        while (seen.indexOf("{b}last") < 0) {
+            seen.append(monitor.reply());
+        }
+        assertThat(seen).contains("LPOP").doesNotContain("LPUSHX");
+    }
+
+    @Simulated
+    void aRecordEndsWithAWarningIfItsSlotHasMovedKeyByKey() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        Connection operator = worker(primary.port());
+        int logged = Simulation.lines().size();
+        popWithoutReplies("LPOP {b}list 4");
+        String slot = Integer.toString(DurableCluster.SLOT);
+        assertThat(target.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", primary.id().hex())).isEqualTo("OK");
+        operator.request("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id().hex());
+        Pause.ms(POP_MS);
+        assertThat(target.ask("CLUSTER", "SETSLOT", slot, "NODE", target.id().hex())).isEqualTo("OK");
+        Simulation.awaitLogged("cannot return to its queue", logged);
+        primary.host().healTowards(Simulation.outside());
+        assertThat(primary.ask("DBSIZE")).isEqualTo("0");
+    }
+
+    @Simulated
+    void aSlotMigrationTakesAnUndeliveredElementAlong() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        Connection operator = worker(primary.port());
+        popWithoutReplies("LPOP {b}list");
+        String slot = Integer.toString(DurableCluster.SLOT);
+        operator.request("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id().hex());
+        cluster.await(target + " has the slot", () -> target.view().isMine(DurableCluster.SLOT));
+        Pause.ms(SETTLE_MS);
+        assertThat(cli(target.port(), "LRANGE {b}list 0 -1")).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void aClientThatIsIdleAfterItsPopGetsNoRepetitionFromPlannedChanges() {
+        JvmNode successor = replicas.getFirst();
+        Connection operator = worker(successor.port());
+        assertThat(worker(primary.port()).cli("LPOP", "{b}list")).contains("a");
+        assertThat(operator.cli("CLUSTER", "FAILOVER")).isEqualTo("OK");
+        awaitSuccessor();
+        cluster.awaitCountedReplicas();
+        assertThat(worker(successor.port()).cli("LPOP", "{b}list")).contains("b");
+        successor.terminate();
+        successor.start();
+        cluster.awaitCountedReplicas();
+        assertThat(settledList()).isEqualTo("c d");
+    }
+
+    @Simulated
+    void aSlotMigrationWaitsForAReplyThatASlowDiskDelays() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        Connection worker = worker(primary.port());
+        primary.disk().syncMs(SLOW_SYNC_MS);
+        assertThat(worker.request("LPOP", "{b}list").isSilent(POP_MS)).isTrue();
+        primary.disk().syncMs(0);
+        assertThat(cluster.beginsMoveTo(target)).isTrue();
+        assertThat(worker.timeoutMs(SETTLE_MS).reply()).contains("a");
+        cluster.await(target + " has the slot", () -> target.view().isMine(DurableCluster.SLOT));
+        assertThat(settledList()).isEqualTo("b c d");
+    }
+
+    private static int openPort(JvmNode node) {
+        int port = NodePorts.next();
+        assertThat(node.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+        Pause.ms(POP_MS);
+        return port;
+    }
+}
