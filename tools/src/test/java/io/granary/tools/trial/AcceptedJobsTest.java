@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With the setup of the job queue guide, real Sidekiq, Celery and BullMQ run each job that was accepted, and no worker exits. */
+/** With default settings, real Sidekiq, Celery and BullMQ run each job that was accepted, and no worker exits. */
 @Tag("system")
 @Tag("seeded")
 class AcceptedJobsTest {
@@ -45,6 +45,19 @@ class AcceptedJobsTest {
         start(ClusterStories.NODE_TIMEOUT_MS, false);
         strike(ShardEvent.KILL_AHEAD_OF_OTHERS, 1);
         strike(ShardEvent.KILL, RANKS);
+        strike(ShardEvent.POWER_CUT, 1);
+    }
+
+    @Test
+    void noJobIsLostBehindAForwardingNode() throws IOException {
+        startNodes(SHORT_TIMEOUT_MS, true);
+        int primary = server.awaitSettled();
+        oracle.start(directory, server.server((primary + 1) % NODES), JobFramework.values());
+        for (ShardEvent event : List.of(ShardEvent.HANG_AND_KILL, ShardEvent.PARTITION)) {
+            assertNoLoss(event + " at the forwarding node", () -> event.strike(server, 1));
+            assertThat(server.awaitSettled()).as("the primary").isEqualTo(primary);
+        }
+        strike(ShardEvent.KILL_AHEAD_OF_OTHERS, 1);
     }
 
     @Test
@@ -89,7 +102,7 @@ class AcceptedJobsTest {
             target.start();
             await(target + " does not answer", target::answers);
             Run.expecting(0, "add-node", target.address().toString(), address(0));
-            assertNoLoss("a slot migration there and back", () -> {
+            assertExactlyOnce("a slot migration there and back", () -> {
                 migrate(source, target);
                 migrate(target, source);
             });
@@ -107,11 +120,15 @@ class AcceptedJobsTest {
     }
 
     private void start(int nodeTimeoutMs, boolean apart) throws IOException {
+        startNodes(nodeTimeoutMs, apart);
+        oracle.start(directory, null, JobFramework.values());
+    }
+
+    private void startNodes(int nodeTimeoutMs, boolean apart) throws IOException {
         granary = Program.granary(TestLauncher.writeTo(directory));
         server = new WatchedServer(NodePorts.next(3 * NODES), directory, nodeTimeoutMs, apart);
         server.startWithVoters(granary, JobOracle.DIRECTIVES.toArray(String[]::new));
         oracle = new JobOracle(server);
-        oracle.start(directory, JobFramework.values());
     }
 
     private String address(int node) {
@@ -125,9 +142,15 @@ class AcceptedJobsTest {
         }
     }
 
-    private void assertNoLoss(String name, Deadline.Step event) throws IOException {
+    /** Celery and BullMQ repeat a job by themselves if they cannot report its end. */
+    private void assertExactlyOnce(String name, Deadline.Step event) throws IOException {
+        assertThat(assertNoLoss(name, event).get(JobFramework.SIDEKIQ).repeated()).as("%s: repeated jobs of Sidekiq", name).isZero();
+    }
+
+    private Map<JobFramework, Outcome> assertNoLoss(String name, Deadline.Step event) throws IOException {
         Map<JobFramework, Outcome> outcomes = oracle.observe(event);
         System.out.println(name + ": " + outcomes);
         assertThat(outcomes.values()).as("%s: %s; logs in %s", name, outcomes, directory).extracting(Outcome::lost).containsOnly(0);
+        return outcomes;
     }
 }

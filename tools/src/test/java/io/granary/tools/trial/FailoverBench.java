@@ -165,7 +165,7 @@ public final class FailoverBench implements Callable<Integer> {
         }
     }
 
-    /** The column with strong consistency gets all settings of the job queue guide. */
+    /** The column with strong consistency also gets the default persistence. */
     private void measureJobs(Column column, Path folder) throws IOException {
         record Rows(ShardEvent event, Row lost, Row repeated) {}
         List<Rows> table = List.of(new Rows(ShardEvent.PAUSE_OTHERS, Row.PAUSE_LOST, Row.PAUSE_REPEATED),
@@ -173,7 +173,7 @@ public final class FailoverBench implements Callable<Integer> {
                 new Rows(ShardEvent.KILL_AHEAD_OF_OTHERS, Row.LAG_LOST, Row.LAG_REPEATED));
         try (WatchedServer server = new WatchedServer(port, folder, timeoutMs, false); JobOracle oracle = new JobOracle(server)) {
             start(server, column, column.promise() ? JobOracle.DIRECTIVES : column.directives());
-            oracle.start(folder, JobFramework.SIDEKIQ);
+            oracle.start(folder, null, JobFramework.SIDEKIQ);
             for (int i = 0; i < rounds; i++) {
                 for (Rows rows : table) {
                     FrameworkQueue.Outcome outcome = oracle.observe(() -> rows.event().strike(server, 0)).get(JobFramework.SIDEKIQ);

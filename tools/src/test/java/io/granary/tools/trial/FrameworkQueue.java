@@ -4,6 +4,7 @@ import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static io.granary.tools.trial.TrialCluster.require;
 
 import io.granary.node.kit.WriteHistory;
+import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The worker and the producer of one framework, and the jobs that they report as accepted and as finished. It never asks a node. */
 final class FrameworkQueue implements AutoCloseable {
@@ -40,10 +42,13 @@ final class FrameworkQueue implements AutoCloseable {
     /** What became of the jobs since the last outcome. */
     record Outcome(int lost, int repeated) {}
 
-    FrameworkQueue(JobFramework framework, WatchedServer server, Path directory) throws IOException {
+    FrameworkQueue(JobFramework framework, WatchedServer server, @Nullable Address entrance, Path directory) throws IOException {
         this.framework = framework;
         this.directory = directory;
         framework.install(directory, server);
+        if (entrance != null) {
+            framework.connectTo(entrance, directory);
+        }
         finishedFile = Files.newInputStream(Files.createFile(directory.resolve("finished")));
         producer = framework.producer(directory).redirectError(directory.resolve("producer.log").toFile()).start();
         worker = framework.worker(directory).redirectErrorStream(true).redirectOutput(directory.resolve("worker.log").toFile()).start();

@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +47,19 @@ enum JobFramework {
         Files.writeString(directory.resolve("settings" + extension), SENTINEL.matcher(block.group(1))
                 .replaceAll(node -> "127.0.0.1$2" + server.sentinel(Integer.parseInt(node.group(1)) - 1).port()));
         Files.copy(REPOSITORY.resolve("tools/src/test/resources/workers/" + name + extension), directory.resolve("jobs" + extension));
+    }
+
+    /** Replaces the Sentinels in the installed settings by one address. */
+    void connectTo(Address entrance, Path directory) throws IOException {
+        Path file = directory.resolve("settings" + extension);
+        String manual = Files.readString(file);
+        String changed = switch (this) {
+            case SIDEKIQ -> manual.replace("//mymaster", "//" + entrance).replaceAll(" *sentinels: .*\n", "");
+            case CELERY -> manual.replaceAll("sentinel://[^\"]*", "redis://" + entrance);
+            case BULLMQ -> "const connection = { host: \"%s\", port: %d };%n".formatted(entrance.host(), entrance.port());
+        };
+        TrialCluster.require(changed.contains(Integer.toString(entrance.port())), "the settings of " + this + " name no Sentinels");
+        Files.writeString(file, changed);
     }
 
     ProcessBuilder worker(Path directory) {

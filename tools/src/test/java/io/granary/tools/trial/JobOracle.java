@@ -1,6 +1,7 @@
 package io.granary.tools.trial;
 
 import com.google.common.util.concurrent.Futures;
+import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.FrameworkQueue.Outcome;
 import java.io.IOException;
@@ -13,13 +14,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** Compares accepted with finished jobs across an event, during which each framework has a backlog and goes on enqueuing. */
 final class JobOracle implements AutoCloseable {
 
-    /** The settings of the job queue guide. */
-    static final List<String> DIRECTIVES = List.of("--cluster-promise", "on", "--appendonly", "yes", "--appendfsync", "always",
-            "--pop-delivery", "at-least-once", "--standalone-forwarding", "no", "--shutdown-on-sigterm", "failover");
+    /** The default persistence, which {@link TrialCluster} would turn off. SIGTERM is a planned operation. */
+    static final List<String> DIRECTIVES = List.of("--appendonly", "yes", "--shutdown-on-sigterm", "failover");
 
     private static final int TOP_UP_MS = 50;
 
@@ -30,10 +31,11 @@ final class JobOracle implements AutoCloseable {
         this.server = server;
     }
 
-    void start(Path directory, JobFramework... frameworks) throws IOException {
+    /** @param entrance the standalone port for all workers and producers; null if they ask the Sentinels for the primary */
+    void start(Path directory, @Nullable Address entrance, JobFramework... frameworks) throws IOException {
         server.awaitSettled();
         for (JobFramework framework : frameworks) {
-            queues.put(framework, new FrameworkQueue(framework, server, directory.resolve(framework.name())));
+            queues.put(framework, new FrameworkQueue(framework, server, entrance, directory.resolve(framework.name())));
         }
     }
 

@@ -9,6 +9,10 @@ enum ShardEvent {
     KILL,
     /** The other two nodes stop shortly before the kill, so replicas are behind. */
     KILL_AHEAD_OF_OTHERS,
+    /** The node hangs shortly before the kill, so it does not pass on the replies that it forwards. */
+    HANG_AND_KILL,
+    /** All nodes are killed at once. */
+    POWER_CUT,
     PAUSE,
     PAUSE_OTHERS,
     /** Clients still reach all nodes. */
@@ -16,6 +20,7 @@ enum ShardEvent {
     SIGTERM;
 
     private static final int LAG_MS = 50;
+    private static final int HANG_MS = 1000;
     private static final int BEYOND_TIMEOUT_MS = 3000;
 
     /** @param rank 0 for the primary, 1 and 2 for its replicas */
@@ -30,6 +35,12 @@ enum ShardEvent {
                 Deadline.pause(LAG_MS);
                 node.kill();
             });
+            case HANG_AND_KILL -> {
+                node.pause();
+                Deadline.pause(HANG_MS);
+                node.kill();
+            }
+            case POWER_CUT -> restartAll(server.nodes());
             case PAUSE -> pauseDuring(List.of(node), outlastTimeout);
             case PAUSE_OTHERS -> pauseDuring(others, outlastTimeout);
             case PARTITION -> {
@@ -42,6 +53,16 @@ enum ShardEvent {
         }
         if (!node.isRunning()) {
             server.awaitPrimaryOtherThan(index);
+            node.start();
+        }
+    }
+
+    private static void restartAll(List<TrialNode> nodes) throws IOException {
+        for (TrialNode node : nodes) {
+            node.pause();
+        }
+        nodes.forEach(TrialNode::kill);
+        for (TrialNode node : nodes) {
             node.start();
         }
     }

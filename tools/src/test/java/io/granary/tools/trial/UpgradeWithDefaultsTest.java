@@ -79,7 +79,8 @@ class UpgradeWithDefaultsTest {
             cluster.form(1);
             cluster.awaitWhole();
             TrialNode first = cluster.node(0);
-            assertThat(first.ask("CONFIG", "SET", "cluster-write-quorum", "zones", "timeout", 600)).isEqualTo("OK");
+            assertThat(first.ask("CONFIG", "SET", "cluster-write-quorum", "zones", "timeout", 600, "pop-delivery", "at-least-once"))
+                    .isEqualTo("OK");
             eventually(() -> assertThat(first.ask("SET", "key", "value")).isEqualTo("OK"));
             for (TrialNode node : cluster.nodes()) {
                 eventually(() -> assertThat(node.folder().resolve("nodes.conf.shared")).content().contains("cluster-write-quorum"));
