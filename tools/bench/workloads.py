@@ -278,5 +278,6 @@ CONFIRMED = [
     # The workers outnumber the producers, so they keep up, and most jobs wake one. Their timeout ends a turn.
     Row("job queue", f"MULTI ; SADD app:{{queue}}:all default ; LPUSH app:{{queue}}:default {JOB} ; EXEC", keys=1, clients=10, pipeline=1,
         waits=True, beside=Row("workers", "BRPOP app:{queue}:urgent app:{queue}:default 0.1", keys=1, clients=40, pipeline=1, waits=True)),
+    Row("pipelined pops", f"LPUSH app:{{queue}}:default {JOB} ; RPOP app:{{queue}}:default", keys=1000, waits=True),
     Row("bulk load", SET, waits=True, in_bulk=True),
 ]
