@@ -59,6 +59,25 @@ class PopReceiptsTest {
         assertThat(settledLength()).isEqualTo("(integer) 1");
     }
 
+    /** The node reads the FIN only after the reset has arrived. */
+    @Test
+    void aFinAcknowledgesTheReplyAlthoughAResetFollows() {
+        try (Connection worker = Connection.raw(node)) {
+            // after some quick exchanges, Linux delays its acknowledgements
+            for (int i = 0; i < 20; i++) {
+                worker.cli("RPUSH", "other", "job");
+                worker.cli("LPOP", "other");
+            }
+            String reply = worker.cli("LPOP", "jobs");
+            node.whileOccupied(() -> {
+                worker.sendNoMore();
+                worker.reset();
+            });
+            assertThat(reply).contains("first");
+        }
+        assertThat(settledLength()).isEqualTo("(integer) 1");
+    }
+
     @Test
     void aNodeWithoutFilesAndReplicasKeepsNoRecords() {
         try (TestNode cache = TestNode.start("--appendonly", "no"); Connection worker = Connection.raw(cache)) {

@@ -55,11 +55,19 @@ public final class SocketReceipts implements Receipts {
             over = true;
             abort();
         } else if (queued == SendQueue.RESET) {
+            long lost = SendQueue.bytesAtReset(channel);
+            if (lost != SendQueue.UNKNOWN) {
+                acknowledgedExcept(lost);
+            }
             // otherwise the next read tells whether a FIN came first
             over = inputEnded;
         } else {
-            received = Math.max(received, written.getAsLong() - waiting.getAsLong() - Math.max(0, queued));
+            acknowledgedExcept(Math.max(0, queued));
         }
+    }
+
+    private void acknowledgedExcept(long queued) {
+        received = Math.max(received, written.getAsLong() - waiting.getAsLong() - queued);
     }
 
     /** Discards the unacknowledged replies, because their elements return to their queues. */

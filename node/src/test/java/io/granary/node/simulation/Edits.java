@@ -90,7 +90,8 @@ final class Edits {
             entry("io/granary/node/features/following/link/Journal", List.of(
                     Edit.replace("bootId()Ljava/lang/String;", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/client/SendQueue", List.of(
-                    Edit.replace("bytes(Lio/netty/channel/Channel;)J", Edit.forwardTo(SIMULATOR)))),
+                    Edit.replace("bytes(Lio/netty/channel/Channel;)J", Edit.forwardTo(SIMULATOR)),
+                    Edit.replace("bytesAtReset(Lio/netty/channel/Channel;)J", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",
                     (code, call) -> code.invokestatic(SIMULATOR, "currentThread", call.typeSymbol())))),
             entry("io/granary/node/cluster/GossipDriver", List.of(Edit.ofCalls("io/granary/gossip/machine/Gossip.handle", (code, call) ->

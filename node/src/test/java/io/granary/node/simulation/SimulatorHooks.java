@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.nio.AbstractNioChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /** What the rewritten classes of Granary and Netty call, beside the hooks of the JDK. {@link Edits} names the callers. */
 public final class SimulatorHooks {
@@ -61,8 +62,16 @@ public final class SimulatorHooks {
 
     /** See {@link SendQueue}. */
     public static long bytes(Channel channel) {
+        return askSocket(channel, TcpSocket::sendQueue);
+    }
+
+    public static long bytesAtReset(Channel channel) {
+        return askSocket(channel, TcpSocket::unacknowledged);
+    }
+
+    private static long askSocket(Channel channel, ToLongFunction<TcpSocket> question) {
         return channel.unsafe() instanceof AbstractNioChannel.NioUnsafe nio && nio.ch() instanceof SimulatedSocketChannel simulated
-                ? ((TcpSocket) simulated.endpoint()).sendQueue() : SendQueue.UNKNOWN;
+                ? question.applyAsLong((TcpSocket) simulated.endpoint()) : SendQueue.UNKNOWN;
     }
 
     public static void log(byte[] lines) {

@@ -164,6 +164,10 @@ final class TcpSocket extends Endpoint {
         return failure != null ? SendQueue.RESET : silent ? SendQueue.SILENT : unacknowledged;
     }
 
+    long unacknowledged() {
+        return unacknowledged;
+    }
+
     int available() {
         return received.stream().mapToInt(ByteBuffer::remaining).sum();
     }
