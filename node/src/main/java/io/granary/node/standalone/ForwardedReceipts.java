@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The owner's end of {@link ReceiptReports}. The TCP of a forwarding node acknowledges a reply even if the process hangs, so only that
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardedReceipts {
 
-    /** How long the last report may take after the connection of a session has ended. */
+    /** How long the last report may take after the connection of a session has ended. A node that runs dials again within a second. */
     private static final long LAST_REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The connections for the reports, by the IDs of their nodes. */
@@ -49,17 +48,13 @@ final class ForwardedReceipts {
         private final ClientSession session;
         private final String node;
         private final String mark;
-        /** The latest known connection for the reports of the node. */
-        private @Nullable Channel reporter;
         private long received;
-        private boolean ended;
         private boolean over;
 
         OfSession(ClientSession session, String node, String mark) {
             this.session = session;
             this.node = node;
             this.mark = mark;
-            reporter = nodes.get(node);
         }
 
         @Override
@@ -74,14 +69,8 @@ final class ForwardedReceipts {
 
         @Override
         public void look() {
-            reporter = nodes.getOrDefault(node, reporter);
-            if (reporter == null || over) {
-                return;
-            }
-            if (!reporter.isActive()) {
-                // if both connections have ended, so has the process
-                over = ended;
-            } else {
+            Channel reporter = nodes.get(node);
+            if (reporter != null && !over) {
                 asking.put(mark, this);
                 ReceiptLines.send(reporter, mark);
             }
@@ -94,19 +83,29 @@ final class ForwardedReceipts {
 
         @Override
         public void inputEnded() {
-            ended = true;
+            // as long as its node reports, a client that has closed its side may still read
+            afterLastReport(() -> {
+                if (!nodes.containsKey(node)) {
+                    giveUp();
+                }
+            });
         }
 
         @Override
         public void closed() {
-            ended = true;
+            afterLastReport(this::giveUp);
+        }
+
+        private void afterLastReport(Runnable task) {
             if (!session.channel().eventLoop().isShuttingDown()) {
-                session.channel().eventLoop().schedule(() -> {
-                    over = true;
-                    asking.remove(mark);
-                    session.deliveries().settle();
-                }, LAST_REPORT_NANOS, TimeUnit.NANOSECONDS);
+                session.channel().eventLoop().schedule(task, LAST_REPORT_NANOS, TimeUnit.NANOSECONDS);
             }
+        }
+
+        private void giveUp() {
+            over = true;
+            asking.remove(mark);
+            session.deliveries().settle();
         }
     }
 }

@@ -33,6 +33,9 @@ final class PreparedConnections {
     /** After this time, an owner that does not know these connections is asked again: it may have been updated. */
     private static final long OLD_OWNER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** Without the {@link ReceiptReports}, the owner repeats pops. So their connection is dialled again at the entrance's next look. */
+    private static final long REPORTS_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final StandaloneEntrance entrance;
     private final Deque<Waiting> ready = new ArrayDeque<>();
     private @Nullable NodeId owner;
@@ -91,9 +94,9 @@ final class PreparedConnections {
         }
         boolean old = refused && entrance.nanos() - refusedNanos < OLD_OWNER_NANOS;
         incomplete = old;
-        if (now != null && !old) {
+        if (now != null && (!old || (reports == null && entrance.nanos() - refusedNanos >= REPORTS_RETRY_NANOS))) {
             // counted before: a connection that fails at once, as on an event loop that ends, is not tried again now
-            int missing = COUNT + (barrier == null ? 1 : 0) + (reports == null ? 1 : 0) - ready.size() - dialling;
+            int missing = (old ? 0 : COUNT - ready.size()) + (barrier == null ? 1 : 0) + (reports == null ? 1 : 0) - dialling;
             for (int i = 0; i < missing; i++) {
                 dial(now);
             }
