@@ -9,8 +9,9 @@ package io.granary.gossip;
  *     primary
  * @param synced whether a replica has the data of a completed sync, perhaps with an earlier primary; true on a primary
  * @param linked whether a replica has been in step with the primary that it follows now; true on a primary
+ * @param pops whether this process has had the delivery record of a pop
  */
-public record ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, Log log) {
+public record ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, Log log, boolean pops) {
 
     /** The epoch of a history is not known. */
     public static final long NO_EPOCH = -1;
@@ -24,6 +25,11 @@ public record ReplicationStatus(long offset, long epoch, long silenceMs, boolean
      */
     public record Log(long term, long syncedOffset, boolean loading) {}
 
+    /** Without pops. */
+    public ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, Log log) {
+        this(offset, epoch, silenceMs, synced, linked, log, false);
+    }
+
     /** Without files. */
     public ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked) {
         this(offset, epoch, silenceMs, synced, linked, new Log(epoch, -1, false));
@@ -36,7 +42,7 @@ public record ReplicationStatus(long offset, long epoch, long silenceMs, boolean
 
     /** The same data, before the first link to another primary. */
     public ReplicationStatus unlinked() {
-        return new ReplicationStatus(offset, epoch, Long.MAX_VALUE, synced, false, log);
+        return new ReplicationStatus(offset, epoch, Long.MAX_VALUE, synced, false, log, pops);
     }
 
     /** The state of a node that has been neither a primary nor a replica yet. */

@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Valkey, the pause comes first here as well. Such a voter makes no pledges, and after a vote it refuses to vote about the same primary for
  * two node timeouts, even if the first election has failed.
  *
+ * <p>POPS. The votes end the renewal of the lease. A reply that the primary has not confirmed by then leaves only after the hand-over, when
+ * the successor also returns the popped element. So a replica that has seen pops first requests the pause, and the primary reports it when
+ * its replies have arrived. The steps above follow, and the report has to be repeated after the votes ({@link #onNoMajority}).
+ *
  * <p>TIMEOUTS. Each side times out five seconds after the pause was requested, plus one round trip on the replica and two on the primary.
  * The replica times out first, also because it started first. The pause itself may last twice as long, so that it outlasts any election
  * that started during it. If the replica crashes, the primary resumes its writes after its timeout, as soon as it is no longer contested
@@ -54,6 +58,9 @@ public final class ManualFailover {
 
     /** On a replica: whether its primary has to pause its writes before the election. */
     private boolean pausesFirst;
+
+    /** On a replica: whether the election waits until the primary has delivered the replies to its pops. */
+    private boolean awaitsPops;
 
     /**
      * On a replica: the link on which it has sent MFSTART, or null. {@code requestEpoch} is the current epoch at the time when it began to
@@ -88,7 +95,7 @@ public final class ManualFailover {
             return FailoverMode.FORCED;
         }
         Node primary = state.myself.primary;
-        boolean eligible = caughtUp || (!pausesFirst && primary != null && !primary.is(NodeFlag.FAIL));
+        boolean eligible = caughtUp || (!pausesFirst && !awaitsPops && primary != null && !primary.is(NodeFlag.FAIL));
         return eligible ? FailoverMode.COORDINATED : FailoverMode.NONE;
     }
 
@@ -98,7 +105,8 @@ public final class ManualFailover {
         deadlineMs = state.nowMs + electionTimeoutMs();
         state.notice("Manual failover user request accepted.");
         pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.isForeign());
-        if (pausesFirst) {
+        awaitsPops = !pausesFirst && state.data.replication().pops();
+        if (pausesFirst || awaitsPops) {
             requestPause();
         }
     }
@@ -131,7 +139,7 @@ public final class ManualFailover {
      * pause therefore proves nothing in the next election, and the primary must report its pause again.
      */
     void onNoMajority() {
-        if (!pausesFirst) {
+        if (!pausesFirst && !awaitsPops) {
             resetPause();
         }
     }
@@ -158,6 +166,9 @@ public final class ManualFailover {
             deadlineMs = requestLink == null ? state.nowMs + TIMEOUT_MS + distanceMs : deadlineMs;
             requestLink = link;
             messages.startManualFailover(link);
+        } else {
+            // the pong is faster than the primary's next tick
+            messages.probe(link, false);
         }
     }
 
@@ -189,7 +200,13 @@ public final class ManualFailover {
      */
     public void onMessage(Node sender, BusHeader header) {
         boolean awaited = awaitsPause && primaryOffset < 0 && sender == state.myself.primary;
-        if (awaited && header.has(BusHeader.PAUSED) && header.currentEpoch() >= requestEpoch) {
+        if (!awaited || !header.has(BusHeader.PAUSED) || header.currentEpoch() < requestEpoch) {
+            return;
+        }
+        if (awaitsPops) {
+            awaitsPops = false;
+            resetPause();
+        } else {
             primaryOffset = header.offset();
             state.notice("Received replication offset for paused master manual failover: " + primaryOffset);
             state.out.add(new Output.AwaitOffset(primaryOffset));
@@ -212,6 +229,9 @@ public final class ManualFailover {
             reset();
         } else if (state.failover.pausedOffset >= 0) {
             pingSuccessor();
+        } else if (awaitsPops) {
+            // the link may be a new one
+            requestPause();
         }
     }
 
@@ -230,6 +250,7 @@ public final class ManualFailover {
         state.failover.successor = null;
         forced = false;
         pausesFirst = false;
+        awaitsPops = false;
         requestLink = null;
         resetPause();
         state.failover.pausedOffset = -1;

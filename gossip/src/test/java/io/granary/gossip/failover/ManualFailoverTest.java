@@ -106,6 +106,23 @@ final class ManualFailoverTest {
     }
 
     @Test
+    void afterPopsThePrimaryPausesBeforeTheVotesAndReportsItAgainAfterThem() {
+        subject.give(new Input.Replicated(new ReplicationStatus(100, 0, 0, true, true, new ReplicationStatus.Log(0, -1, false), true)));
+        assertEquals("OK", subject.ask(new OperatorRequest.Failover(FailoverKind.AGREED)));
+        assertEquals(1, pauses());
+        int requests = subject.sent(BusMessage.FailoverAuthRequest.class).size();
+        subject.pass(1000);
+        assertEquals(requests, subject.sent(BusMessage.FailoverAuthRequest.class).size());
+        primaryPausesAt(100, 11);
+        assertEquals(12, request().currentEpoch());
+        vote(12);
+        assertFalse(leads());
+        primaryPausesAt(100, 12);
+        assertTrue(leads());
+        assertEquals(1, pauses());
+    }
+
+    @Test
     void aPauseThatWasNotForThisTimeEndsNothing() {
         primaryPausesAt(100, 11);
         vote(11);

@@ -108,7 +108,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         boolean turning = turns.get() > 0;
         ReplicationStatus status = new ReplicationStatus(
                 offset, epochOf(ids.id(), offset), replication.linkDownMs(), replication.synced(), replication.linked(),
-                new ReplicationStatus.Log(term, syncedOffset, loading));
+                new ReplicationStatus.Log(term, syncedOffset, loading), barrier.hasSeenPops());
         return turning ? status.unlinked() : status;
     }
 

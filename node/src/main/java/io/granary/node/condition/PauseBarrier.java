@@ -2,12 +2,16 @@ package io.granary.node.condition;
 
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Waits until the last write that began before a pause has ended.
@@ -24,7 +28,7 @@ public final class PauseBarrier {
     private final Keyspace keyspace;
     private final List<Gate> gates = new CopyOnWriteArrayList<>();
     private final AtomicInteger transfers = new AtomicInteger();
-    private volatile Pops pops = (_, _) -> { };
+    private volatile Pops pops = (_, _, _) -> { };
 
     /** What is about to leave this node. */
     public enum Leaving {
@@ -39,7 +43,8 @@ public final class PauseBarrier {
     /** The pops whose replies are on their way. */
     @FunctionalInterface
     public interface Pops {
-        void settle(IntPredicate slots, Leaving leaving);
+        /** @param queues the keys whose pops it waits for */
+        void settle(IntPredicate slots, Predicate<byte[]> queues, Leaving leaving);
     }
 
     public PauseBarrier(Keyspace keyspace) {
@@ -99,12 +104,25 @@ public final class PauseBarrier {
      * repeat them. Call this after {@link #await()}, and before the end of the log is announced. Not for an event loop.
      */
     public void settlePops() {
-        pops.settle(_ -> true, Leaving.NODE);
+        pops.settle(_ -> true, _ -> true, Leaving.NODE);
     }
 
     /** As {@link #settlePops()}, for held slots. */
-    public void settlePops(SlotSet slots, Leaving leaving) {
-        pops.settle(slots::contains, leaving);
+    public void settlePops(SlotSet slots) {
+        pops.settle(slots::contains, _ -> true, Leaving.SLOTS);
+    }
+
+    /** As {@link #settlePops()}, for some keys of a held slot. */
+    public void settlePops(int slot, List<byte[]> keys) {
+        if (hasSeenPops()) {
+            Set<ByteBuffer> names = keys.stream().map(ByteBuffer::wrap).collect(Collectors.toSet());
+            pops.settle(each -> each == slot, key -> names.contains(ByteBuffer.wrap(key)), Leaving.KEYS);
+        }
+    }
+
+    /** Whether this process has had a delivery record, of its own or of its primary. */
+    public boolean hasSeenPops() {
+        return keyspace.deliveries().wasUsed();
     }
 
     // ---- keys on their way to another server ----

@@ -213,6 +213,11 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         caller.database(database);
     }
 
+    /** The Unix time by which the commands of the step expire keys. */
+    long nowMs() {
+        return nowMs;
+    }
+
     /** Whether the step has changed data so far. */
     public boolean hasChanged() {
         return changed;

@@ -2,7 +2,6 @@ package io.granary.node.dispatch;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
-import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.condition.Restriction;
@@ -22,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -127,7 +127,7 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
         boolean any = false;
         for (Delivery each : returning.reversed()) {
             commands.select(each.isObsolete() ? 0 : each.store().database());
-            boolean ended = each.isObsolete() || hasLeft(slot) || (mayReturn(each, slot) && putBack(commands, each));
+            boolean ended = each.isObsolete() || hasLeft(slot) || (mayReturn(commands, each, slot) && putBack(commands, each));
             if (ended) {
                 deliveries.remove(slot, each.id());
             } else {
@@ -151,15 +151,18 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
     }
 
     /** While a slot moves key by key, a missing queue belongs to the target. */
-    private boolean mayReturn(Delivery record, int slot) {
+    private boolean mayReturn(BackgroundCommands commands, Delivery record, int slot) {
         ClusterView view = keyspace.clustered() ? services.view() : null;
         boolean here = view == null || view.importingFrom(slot) != null
-                || (view.isMine(slot) && (view.migratingTo(slot) == null || exists(record)));
+                || (view.isMine(slot) && (view.migratingTo(slot) == null || exists(commands, record)));
         return here && condition.refusalOfWrites(keyspace.numbers().standaloneServer(record.store().database())) == null;
     }
 
-    private static boolean exists(Delivery record) {
-        return record.store().find(record.elements().key()) != SlotStore.NONE;
+    /** The store keeps an expired key until it is reclaimed. */
+    private static boolean exists(BackgroundCommands commands, Delivery record) {
+        SlotStore store = record.store();
+        long queue = store.find(record.elements().key());
+        return queue != SlotStore.NONE && (store.expiry(queue) < 0 || store.expiry(queue) >= commands.nowMs());
     }
 
     /** Returns false if the elements have to return later. They are dropped if their queue has expired, or the key has another type. */
@@ -170,8 +173,8 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
             case RIGHT -> "RPUSH";
             case SORTED_SET -> "ZADD";
         };
-        boolean expires = elements.expiryMs() >= 0 && !exists(record);
-        if ((expires && elements.expiryMs() < services.clock().unixMs()) || commands.missing(List.of(command, "PEXPIREAT")) != null) {
+        boolean expires = elements.expiryMs() >= 0 && !exists(commands, record);
+        if ((expires && elements.expiryMs() < commands.nowMs()) || commands.missing(List.of(command, "PEXPIREAT")) != null) {
             return true;
         }
         if (commands.run(request(command, elements)) instanceof Frame.ErrorFrame(String error)) {
@@ -208,7 +211,7 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
     // ---- planned changes ----
 
     @Override
-    public void settle(IntPredicate slots, PauseBarrier.Leaving leaving) {
+    public void settle(IntPredicate slots, Predicate<byte[]> queues, PauseBarrier.Leaving leaving) {
         if (deliveries.isEmpty() || !isPrimary()) {
             return;
         }
@@ -216,7 +219,8 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
         try (BackgroundCommands commands = background.get()) {
             List<Delivery> sending = new ArrayList<>();
             for (int slot : concerned) {
-                commands.inSlot(slot, () -> true, () -> sending.addAll(deliveries.select(slot, each -> each.state() == State.SENDING)));
+                commands.inSlot(slot, () -> true, () -> sending.addAll(
+                        deliveries.select(slot, each -> each.state() == State.SENDING && queues.test(each.elements().key()))));
             }
             awaitReplies(sending);
             for (int slot : concerned) {
@@ -240,15 +244,10 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
         long endNanos = services.clock().nanos() + SETTLE_NANOS_MAX;
         for (Delivery each : sending) {
             while (each.state() == State.SENDING && services.clock().nanos() - endNanos < 0
-                    && (each.sentMs() == 0 ? mayConfirm() : services.clock().unixMs() - each.sentMs() < REPLY_MS_MAX)) {
+                    && (each.sentMs() == 0 || services.clock().unixMs() - each.sentMs() < REPLY_MS_MAX)) {
                 LockSupport.parkNanos(POLL_NANOS);
             }
         }
-    }
-
-    /** After the votes for a successor, the lease is not renewed. A reply that has missed it leaves only after the hand-over. */
-    private boolean mayConfirm() {
-        return !condition.delays().paused(PausePurpose.FAILOVER) || services.lease().remainingNanos() > 0;
     }
 
     /** The event loop has ended. */

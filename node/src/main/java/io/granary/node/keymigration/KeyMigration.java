@@ -3,7 +3,6 @@ package io.granary.node.keymigration;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
-import io.granary.node.condition.PauseBarrier;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.process.MemoryClaims;
 import io.granary.persistence.rdb.DumpPayload;
@@ -116,7 +115,7 @@ final class KeyMigration {
         boolean whole = false;
         try {
             services.barrier().await(slot);
-            services.barrier().settlePops(slot, PauseBarrier.Leaving.KEYS);
+            services.barrier().settlePops(transfer.slot(), transfer.keys());
             for (int from = 0; from < transfer.keys().size();) {
                 from = sendPiece(from);
             }

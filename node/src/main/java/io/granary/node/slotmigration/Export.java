@@ -2,7 +2,6 @@ package io.granary.node.slotmigration;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
-import io.granary.node.condition.PauseBarrier;
 import io.granary.node.network.ConnectionCompressor;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
@@ -401,7 +400,7 @@ final class Export implements Runnable {
         if (!services.barrier().awaitTransfers(() -> services.clock().nanos() - began < TRANSFERS_NANOS_MAX)) {
             throw GivenUp.failed("Keys are on their way to another server by MIGRATE");
         }
-        services.barrier().settlePops(job.slots(), PauseBarrier.Leaving.SLOTS);
+        services.barrier().settlePops(job.slots());
         Frame ready = stream.sendEnd(timeoutMs);
         if (ready == null) {
             postpone("The target is not ready in time");

@@ -26,6 +26,8 @@ class RedeliveryTest {
     private static final int POP_MS = 200;
     /** Longer than a planned change waits for a client that does not read. */
     private static final int SLOW_SYNC_MS = 1500;
+    /** Longer than a node waits for the acknowledgement of a reply. */
+    private static final int SILENCE_MS = 15_000;
 
     private final List<Connection> workers = new ArrayList<>();
     private DurableCluster cluster;
@@ -34,7 +36,7 @@ class RedeliveryTest {
 
     @BeforeEach
     void start() {
-        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb");
+        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb", "--enable-debug-command", "yes");
         primary = cluster.p1;
         replicas = List.of(cluster.node(1), cluster.node(2));
         assertThat(primary.ask("RPUSH", "{b}list", "a", "b", "c", "d")).isEqualTo("4");
@@ -145,6 +147,16 @@ class RedeliveryTest {
     }
 
     @Simulated
+    void nothingReturnsIntoAnExpiredQueueThatIsNotReclaimedYet() {
+        assertThat(primary.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0")).isEqualTo("OK");
+        assertThat(primary.ask("PEXPIRE", "{b}list", Integer.toString(SETTLE_MS))).isEqualTo("1");
+        popWithoutReplies("LPOP {b}list");
+        Pause.ms(SILENCE_MS);
+        primary.host().healTowards(Simulation.outside());
+        assertThat(atOwner("EXISTS {b}list")).isEqualTo("(integer) 0");
+    }
+
+    @Simulated
     void nothingReturnsAfterAFlush() {
         primary.ask("RPUSH", "{a}emptied", "x");
         popWithoutReplies("LPOP {b}list", "LPOP {a}emptied", "FLUSHALL");
@@ -194,6 +206,45 @@ class RedeliveryTest {
             Pause.ms(3 * SETTLE_MS);
             assertThat(cli(port, "LRANGE {b}list 0 -1")).isEqualTo("d");
         }
+    }
+
+    @Simulated
+    void aForwardingNodeReportsReceiptsSoonAfterTheOwnerHasRefusedItsConnections() {
+        Connection operator = worker(primary.port());
+        assertThat(operator.cli("CONFIG", "SET", "maxclients", "1")).isEqualTo("OK");
+        int forwarding = openPort(replicas.getFirst());
+        assertThat(operator.cli("CONFIG", "SET", "maxclients", "1000")).isEqualTo("OK");
+        assertThat(cli(forwarding, "RPUSH jobs a b c")).isEqualTo("(integer) 3");
+        try (Connection pipelining = Connection.raw(forwarding)) {
+            pipelining.send("LPOP jobs\r\nLPOP jobs\r\n");
+            assertThat(pipelining.reply() + pipelining.reply()).contains("a", "b");
+        }
+        Pause.ms(3 * SETTLE_MS);
+        assertThat(cli(forwarding, "LRANGE jobs 0 -1")).isEqualTo("c");
+    }
+
+    @Simulated
+    void aForwardingNodeReportsAReceiptAfterItsConnectionsWereReset() {
+        JvmNode forwarder = replicas.getFirst();
+        int direct = openPort(primary);
+        Connection worker = worker(openPort(forwarder)).request("BRPOP", "jobs", "0");
+        Pause.ms(POP_MS);
+        worker(direct).request("LPUSH", "jobs", "mail");
+        assertThat(worker.reply()).contains("mail");
+        forwarder.host().resetConnectionsWith(primary.host());
+        Pause.ms(3 * SETTLE_MS);
+        assertThat(cli(direct, "LLEN jobs")).isEqualTo("(integer) 0");
+    }
+
+    @Simulated
+    void onlyAnAdministratorAtTheDataPortCanOpenAConnectionForReceipts() {
+        assertThat(cli(openPort(primary), "CLUSTER STANDALONE 3 0 - -")).contains("cluster support disabled");
+        assertThat(cli(openPort(replicas.getFirst()), "CLUSTER STANDALONE 3 0 - -")).contains("cluster support disabled");
+        Connection client = worker(primary.port());
+        assertThat(client.cli("ACL", "SETUSER", "worker", "on", ">secret", "~*", "+@all", "-@admin")).isEqualTo("OK");
+        assertThat(client.cli("AUTH", "worker", "secret")).isEqualTo("OK");
+        assertThat(client.cli("CLUSTER", "STANDALONE", "3", "0", "-", "-")).contains("NOPERM");
+        assertThat(atOwner("CLUSTER STANDALONE 3 0 - -")).isEqualTo("OK");
     }
 
     @Simulated
@@ -273,6 +324,26 @@ class RedeliveryTest {
     }
 
     @Simulated
+    void migrateWaitsOnlyForThePopsOfItsOwnKeys() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        Connection operator = worker(primary.port());
+        String slot = Integer.toString(DurableCluster.SLOT);
+        assertThat(operator.cli("SET", "{b}other", "1")).isEqualTo("OK");
+        assertThat(target.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", primary.id().hex())).isEqualTo("OK");
+        assertThat(operator.cli("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id().hex())).isEqualTo("OK");
+        popWithoutReplies("LPOP {b}list");
+        for (String key : List.of("{b}other", "{b}list")) {
+            operator.request("MIGRATE", "127.0.0.1", Integer.toString(target.port()), key, "0", "5000");
+            Pause.ms(POP_MS);
+            assertThat(target.ask("DBSIZE")).as("keys at the target after MIGRATE of " + key).isEqualTo("1");
+        }
+        primary.host().healTowards(Simulation.outside());
+        Pause.ms(SETTLE_MS);
+        assertThat(target.ask("DBSIZE")).isEqualTo("2");
+    }
+
+    @Simulated
     void aSlotMigrationTakesAnUndeliveredElementAlong() {
         JvmNode target = cluster.newMember("P2");
         cluster.awaitCountedReplicas();
@@ -312,6 +383,20 @@ class RedeliveryTest {
         assertThat(worker.timeoutMs(SETTLE_MS).reply()).contains("a");
         cluster.await(target + " has the slot", () -> target.view().isMine(DurableCluster.SLOT));
         assertThat(settledList()).isEqualTo("b c d");
+    }
+
+    @Simulated
+    void aPlannedFailoverWaitsForAReplyThatASlowDiskDelays() {
+        Connection worker = worker(primary.port());
+        assertThat(worker.cli("LPOP", "{b}list")).contains("a");
+        Pause.ms(POP_MS);
+        primary.disk().syncMs(SLOW_SYNC_MS);
+        assertThat(worker.request("LPOP", "{b}list").isSilent(POP_MS)).isTrue();
+        primary.disk().syncMs(0);
+        assertThat(replicas.getFirst().ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
+        assertThat(worker.timeoutMs(2 * SETTLE_MS).reply()).contains("b");
+        awaitSuccessor();
+        assertThat(settledList()).isEqualTo("c d");
     }
 
     private static int openPort(JvmNode node) {

@@ -102,6 +102,11 @@ public final class Deliveries {
         return bytes.get() == 0;
     }
 
+    /** Whether any slot has had a record. Needs no lock. */
+    public boolean wasUsed() {
+        return !slots.isEmpty();
+    }
+
     /** How many bytes the elements of a further pop may have. Needs no lock. */
     public long roomBytes() {
         return HeapLimit.DELIVERIES.bytes() - bytes.get() - RECORD_BYTES;

@@ -71,12 +71,12 @@ class AcceptedJobsTest {
     @Test
     void noJobIsLostInPlannedOperations() throws IOException {
         start(ClusterStories.NODE_TIMEOUT_MS, false);
-        assertNoLoss("a failover to each node", () -> {
+        assertExactlyOnce("a failover to each node", () -> {
             for (int i = 0; i < NODES; i++) {
                 Run.expecting(0, "failover", address((server.awaitSettled() + 1) % NODES));
             }
         });
-        assertNoLoss("SENTINEL FAILOVER", () -> {
+        assertExactlyOnce("SENTINEL FAILOVER", () -> {
             int former = server.awaitSettled();
             try (Connection sentinel = Connection.open(server.sentinel(former), ClusterStories.NODE_TIMEOUT_MS)) {
                 sentinel.text("SENTINEL", "FAILOVER", RealSentinels.NAME);
