@@ -2,8 +2,14 @@ package io.granary.node.client;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The receipts of a client that is connected to this node: the acknowledgements of its TCP. Where the system does not tell them, the bytes
@@ -18,6 +24,9 @@ public final class SocketReceipts implements Receipts {
     private final Channel channel;
     private final LongSupplier written;
     private final LongSupplier waiting;
+    private @Nullable CloseNotify closeNotify;
+    /** TLS drops what is written after this node's close_notify. */
+    private long takenMax = Long.MAX_VALUE;
     private long taken;
     private long received;
     private boolean inputEnded;
@@ -31,6 +40,35 @@ public final class SocketReceipts implements Receipts {
         this.channel = channel;
         this.written = written;
         this.waiting = waiting;
+        ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
+        if (tls != null) {
+            closeNotify = new CloseNotify(((SslHandler) tls.handler()).engine());
+            channel.pipeline().addBefore(tls.name(), null, closeNotify);
+        }
+    }
+
+    /**
+     * Counts the receipts before TLS answers the client's close_notify. The client does not acknowledge that answer, and the send queue
+     * does not tell it from the end of a reply.
+     */
+    private final class CloseNotify extends ChannelOutboundHandlerAdapter {
+
+        private final SSLEngine engine;
+
+        CloseNotify(SSLEngine engine) {
+            this.engine = engine;
+        }
+
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            if (takenMax == Long.MAX_VALUE && engine.isOutboundDone()) {
+                takenMax = takenNow();
+                if (!over && channel.isActive()) {
+                    count();
+                }
+            }
+            context.write(message, promise);
+        }
     }
 
     @Override
@@ -49,25 +87,29 @@ public final class SocketReceipts implements Receipts {
         if (over || !channel.isActive()) {
             return;
         }
-        flushed();
-        long queued = SendQueue.bytes(channel);
+        long queued = count();
         if (queued == SendQueue.SILENT) {
             over = true;
             abort();
         } else if (queued == SendQueue.RESET) {
-            long lost = SendQueue.bytesAtReset(channel);
-            if (lost != SendQueue.UNKNOWN) {
-                acknowledgedExcept(lost);
-            }
             // otherwise the next read tells whether a FIN came first
             over = inputEnded;
-        } else {
-            acknowledgedExcept(Math.max(0, queued));
         }
     }
 
-    private void acknowledgedExcept(long queued) {
-        received = Math.max(received, written.getAsLong() - waiting.getAsLong() - queued);
+    /** Counts the acknowledged bytes, and returns the state of the {@link SendQueue}. */
+    private long count() {
+        flushed();
+        long queued = SendQueue.bytes(channel);
+        long unacknowledged = queued == SendQueue.RESET ? SendQueue.bytesAtReset(channel) : queued;
+        if (unacknowledged >= 0 || queued == SendQueue.UNKNOWN) {
+            received = Math.max(received, takenNow() - Math.max(0, unacknowledged));
+        }
+        return queued;
+    }
+
+    private long takenNow() {
+        return Math.min(takenMax, written.getAsLong() - waiting.getAsLong());
     }
 
     /** Discards the unacknowledged replies, because their elements return to their queues. */
@@ -84,7 +126,7 @@ public final class SocketReceipts implements Receipts {
     public void flushed() {
         // a failed write closes the connection, and drops the waiting bytes
         if (channel.isActive()) {
-            taken = Math.max(taken, written.getAsLong() - waiting.getAsLong());
+            taken = Math.max(taken, takenNow());
         }
     }
 
@@ -100,5 +142,8 @@ public final class SocketReceipts implements Receipts {
             received = Math.max(received, taken);
         }
         over = true;
+        if (closeNotify != null && channel.pipeline().context(closeNotify) != null) {
+            channel.pipeline().remove(closeNotify);
+        }
     }
 }

@@ -135,6 +135,10 @@ final class Join extends ClosingHandler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
+        // Netty closes an encrypted connection at its FIN, without an event
+        if (receipts != null && client.unsafe().recvBufAllocHandle().lastBytesRead() < 0) {
+            receipts.inputEnded();
+        }
         if (upstream != null && upstream.joined()) {
             upstream.channel().flush();
         }

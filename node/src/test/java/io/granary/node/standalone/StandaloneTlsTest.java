@@ -14,16 +14,20 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Encrypted clients of the standalone server at the node that serves it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -98,6 +102,53 @@ class StandaloneTlsTest {
                 shutdown.join();
                 assertThat(worker.rest()).isEqualTo("$4\r\nmail\r\n");
             }
+        }
+    }
+
+    /** The node answers the close_notify, which the client never acknowledges. Jedis resets its connections. */
+    @ParameterizedTest
+    @CsvSource({"TLSv1.2, true", "TLSv1.2, false", "TLSv1.3, true", "TLSv1.3, false"})
+    void aClientThatReadsItsReplyAndClosesKeepsTheElement(String protocol, boolean resets) throws IOException {
+        try (EmbeddedCluster two = EmbeddedCluster.start(2, certificates.directives().toArray(String[]::new));
+                Connection operator = Connection.raw(StandalonePorts.open(two.node(0)))) {
+            assertThat(operator.cli("CONFIG", "SET", "appendonly", "yes")).isEqualTo("OK");
+            for (int node = 0; node < 2; node++) {
+                int tlsPort = StandalonePorts.open(two.node(node), "standalone-tls-port");
+                for (int round = 0; round < 20; round++) {
+                    try (SSLSocket worker =
+                            (SSLSocket) certificates.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), tlsPort)) {
+                        worker.setEnabledProtocols(new String[] {protocol});
+                        worker.setSoTimeout(TIMEOUT_MS);
+                        worker.setTcpNoDelay(true);
+                        worker.setSoLinger(resets, 0);
+                        assertThat(send(worker, "LPUSH jobs mail\r\n").readLine()).as("the length at node %d", node).isEqualTo(":1");
+                        assertThat(send(worker, "RPOP jobs\r\n").readLine()).isEqualTo("$4");
+                    }
+                }
+                assertThat(operator.cli("BRPOP", "jobs", "0.5")).as("a repeated job of node %d", node).isEqualTo("(nil)");
+            }
+        }
+    }
+
+    /** The client closes its connection without close_notify, as redis-py does. Its small window leaves the reply unacknowledged. */
+    @Test
+    void aReplyThatCrossesTheFinOfAForwardedClientReturns() throws IOException {
+        try (EmbeddedCluster two = EmbeddedCluster.start(2, certificates.directives().toArray(String[]::new));
+                Connection operator = Connection.raw(StandalonePorts.open(two.node(0)));
+                Socket plain = new Socket()) {
+            assertThat(operator.cli("CONFIG", "SET", "appendonly", "yes")).isEqualTo("OK");
+            assertThat(operator.cli("LPUSH", "jobs", "x".repeat(12_000))).isEqualTo("(integer) 1");
+            int forwarding = StandalonePorts.open(two.node(1), "standalone-tls-port");
+            plain.setReceiveBufferSize(1024);
+            plain.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), forwarding));
+            plain.setSoTimeout(TIMEOUT_MS);
+            Socket worker = certificates.context().getSocketFactory().createSocket(plain, "localhost", forwarding, false);
+            assertThat(send(worker, "PING\r\n").readLine()).isEqualTo("+PONG");
+            send(worker, "RPOP jobs\r\n");
+            await().until(() -> plain.getInputStream().available() > 0);
+            assertThat(operator.cli("LLEN", "jobs")).isEqualTo("(integer) 0");
+            plain.shutdownOutput();
+            await().untilAsserted(() -> assertThat(operator.cli("LLEN", "jobs")).isEqualTo("(integer) 1"));
         }
     }
 
