@@ -45,6 +45,9 @@ public final class ManualFailover {
     /** The votes of a forced failover also wait for the pledges to the primary, which last three round trips. */
     private static final int ELECTION_ROUND_TRIPS = 4;
 
+    /** With longer round trips, the wait for pops and the election may not both fit into one pause. */
+    private static final long POPS_ROUND_TRIP_MS_MAX = 500;
+
     private final ClusterState state;
     private final Messages messages;
 
@@ -105,7 +108,7 @@ public final class ManualFailover {
         deadlineMs = state.nowMs + electionTimeoutMs();
         state.notice("Manual failover user request accepted.");
         pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.isForeign());
-        awaitsPops = !pausesFirst && state.data.replication().pops();
+        awaitsPops = !pausesFirst && state.data.replication().pops() && state.voters.roundTripMs() <= POPS_ROUND_TRIP_MS_MAX;
         if (pausesFirst || awaitsPops) {
             requestPause();
         }
