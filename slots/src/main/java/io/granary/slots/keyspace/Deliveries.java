@@ -182,7 +182,7 @@ public final class Deliveries {
                 all.unindex(each);
             }
         }
-        return logged;
+        return List.copyOf(logged);
     }
 
     /** Returns the undelivered records, the oldest first. The caller removes each of them, or calls {@link #retryLater}. */
