@@ -311,9 +311,9 @@ class FullNodeCommandsTest {
     }
 
     private String state() {
-        // a new dictionary advances the replication offset
+        // a new dictionary counts as a change. The replication offset also advances when the record of an earlier pop ends
         String ofValue = compresses() ? length() + node.client().cli("XPENDING", KEY, "1") + ask("PEXPIRETIME " + KEY)
-                : ask("MEMORY USAGE " + KEY) + " " + node.info("replication", "master_repl_offset");
+                : ask("MEMORY USAGE " + KEY) + " " + node.info("persistence", "rdb_changes_since_last_save");
         return ofValue + " " + ask("DBSIZE") + node.client().cli("GET", "{k}writes");
     }
 
