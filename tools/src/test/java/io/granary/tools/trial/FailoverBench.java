@@ -33,17 +33,17 @@ public final class FailoverBench implements Callable<Integer> {
         KILLED("killed: failover time, s", "%.2f"),
         CUT_OFF("partitioned: failover time, s", "%.2f"),
         LOST("partitioned: window of lost writes, s", "%.2f"),
-        PLANNED("planned failover: maximum write latency, ms", "%.0f"),
+        PLANNED("planned failover: maximum write latency, ms", "%,.0f"),
         ONE_KILLED("one shard with Sentinels, killed: failover time, s", "%.2f"),
-        ONE_KILLED_LOST("one shard with Sentinels, killed: lost writes", "%.0f"),
+        ONE_KILLED_LOST("one shard with Sentinels, killed: lost writes", "%,.0f"),
         ONE_CUT_OFF("one shard with Sentinels, partitioned: failover time, s", "%.2f"),
-        ONE_CUT_OFF_LOST("one shard with Sentinels, partitioned: lost writes", "%.0f"),
-        PAUSE_LOST("both replicas pause: lost jobs", "%.0f"),
-        PAUSE_REPEATED("both replicas pause: repeated jobs", "%.0f"),
-        KILL_LOST("killed: lost jobs", "%.0f"),
-        KILL_REPEATED("killed: repeated jobs", "%.0f"),
-        LAG_LOST("killed, replicas 50 ms behind: lost jobs", "%.0f"),
-        LAG_REPEATED("killed, replicas 50 ms behind: repeated jobs", "%.0f");
+        ONE_CUT_OFF_LOST("one shard with Sentinels, partitioned: lost writes", "%,.0f"),
+        PAUSE_LOST("both replicas pause: lost jobs", "%,.0f"),
+        PAUSE_REPEATED("both replicas pause: repeated jobs", "%,.0f"),
+        KILL_LOST("killed: lost jobs", "%,.0f"),
+        KILL_REPEATED("killed: repeated jobs", "%,.0f"),
+        LAG_LOST("killed, replicas 50 ms behind: lost jobs", "%,.0f"),
+        LAG_REPEATED("killed, replicas 50 ms behind: repeated jobs", "%,.0f");
 
         private final String title;
         private final String format;
