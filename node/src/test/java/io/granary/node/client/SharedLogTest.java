@@ -112,7 +112,8 @@ class SharedLogTest {
                 blocked.send(encoded("BLPOP list 0"));
                 assertThat(writer.send(encoded("MULTI", "RPUSH list a", "EXEC", "SET other 1"))).endsWith(":1\r\n+OK\r\n");
                 assertThat(blocked.received()).endsWith("$1\r\na\r\n");
-                expected.addAll(List.of("RPUSH", "LPOP", "SET"));
+                // LPUSHX carries the delivery record of the pop
+                expected.addAll(List.of("RPUSH", "MULTI", "LPUSHX", "LPOP", "EXEC", "SET"));
             }
             assertThat(requests(log)).extracting(List::getFirst).filteredOn(name -> !name.equals("SELECT")).isEqualTo(expected);
         } finally {
