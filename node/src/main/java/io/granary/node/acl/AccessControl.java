@@ -75,6 +75,7 @@ public final class AccessControl {
         for (Map.Entry<String, List<String>> user : declared.entrySet()) {
             declare(user.getKey(), user.getValue());
         }
+        users.notePasswords(declared.values().stream().flatMap(List::stream).toList());
         if (file == null) {
             configuration.origins().aclLines(Stream.concat(words(Role.KEYWORD, roles), words(User.KEYWORD, declared)).toList());
         } else {

@@ -153,10 +153,12 @@ public final class Users {
     public synchronized void declare(String name, List<String> rules) throws BadRuleException {
         UserRules declared = newRules(roles::get).applyAll(rules).rules();
         byName.computeIfAbsent(name, _ -> new User(name, declared)).rules(declared);
-        notePasswords(rules);
     }
 
-    /** Keeps the passwords in rules of a file that are in force now, and forgets those that no user has any more. */
+    /**
+     * Keeps the passwords in rules of a file that are in force now, and forgets those that no user has any more. This visits all users, so
+     * call it once for the whole file.
+     */
     synchronized void notePasswords(List<String> rules) {
         rules.stream().filter(rule -> rule.startsWith(">")).map(rule -> rule.substring(1))
                 .forEach(password -> declaredPasswords.put(PasswordHash.of(password), password));
@@ -192,6 +194,12 @@ public final class Users {
     /** The defined role of this name; null if there is none. */
     public synchronized @Nullable Role definedRole(String name) {
         return roles.get(name);
+    }
+
+    /** Whether the user exists and holds the role. */
+    public boolean holds(String name, String role) {
+        User user = find(name);
+        return user != null && user.rules().roleNames().contains(role);
     }
 
     /** The names of the users that hold a role. */

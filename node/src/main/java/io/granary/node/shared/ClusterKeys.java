@@ -137,7 +137,7 @@ final class ClusterKeys {
     SharedDocument passwords(SharedDocument document) {
         List<String> names = List.of(Users.DEFAULT, Login.of(configuration).name());
         return document.only(entry -> (entry.is(SharedKind.USER) && names.contains(entry.name()))
-                || (entry.is(SharedKind.ROLE) && users.holders(entry.name()).stream().anyMatch(names::contains))
+                || (entry.is(SharedKind.ROLE) && names.stream().anyMatch(user -> users.holds(user, entry.name())))
                 || (entry.is(SharedKind.SETTING) && LOGIN_SETTINGS.contains(entry.name())));
     }
 }

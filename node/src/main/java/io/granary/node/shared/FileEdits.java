@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -197,6 +198,15 @@ final class FileEdits implements Origins.Listener {
 
     /** Records an edit unless the document has a later change, and returns whether it has done so. */
     private boolean record(Edit edit) {
+        boolean wins = wins(edit);
+        if (wins) {
+            state.record(edit.kind, List.of(new Change(edit.name, edit.content)), edit.timeMs);
+        }
+        return wins;
+    }
+
+    /** Decides whether an edit is later than the change in the document, and logs the outcome. */
+    private boolean wins(Edit edit) {
         SharedEntry entry = state.document().find(edit.kind, edit.name);
         if (edit.timeMs <= (entry == null ? 0 : entry.stamp().timeMs())) {
             if (differs(edit)) {
@@ -204,7 +214,6 @@ final class FileEdits implements Origins.Listener {
             }
             return false;
         }
-        state.record(edit.kind, List.of(new Change(edit.name, edit.content)), edit.timeMs);
         log.notice("The " + describe(edit) + " was edited in the configuration of this node, and changes in the whole cluster");
         return true;
     }
@@ -296,15 +305,19 @@ final class FileEdits implements Origins.Listener {
 
     /** Records the edits that {@link #recordSettings} has held back. The node applies them when it has loaded its data. */
     void recordTravellingSettings(TravellingNames names) {
-        travelling.forEach(edit -> recordIfOwn(edit, names));
+        for (Edit edit : travelling) {
+            if (isOwn(edit, names)) {
+                record(edit);
+            }
+        }
     }
 
-    private boolean recordIfOwn(Edit edit, TravellingNames names) {
+    private boolean isOwn(Edit edit, TravellingNames names) {
         if (!names.isOwn(edit.kind, edit.name)) {
             log.warning("The edit of the " + describe(edit) + " has no effect, because this site gets it from the active site");
             return false;
         }
-        return record(edit);
+        return true;
     }
 
     /** Records the edited users and roles. They must still be as the files declare them. */
@@ -319,6 +332,7 @@ final class FileEdits implements Origins.Listener {
             if (sameSource) {
                 declared.addAll(former.contents(kind).keySet());
             }
+            Map<Change, Long> timesMs = new LinkedHashMap<>();
             for (String name : declared) {
                 Edit edit = edit(now, kind, name, content(users, kind, name),
                         aclFile != null ? List.of(aclFile) : configuration.origins().files(SharedEntry.key(kind.word(), name)));
@@ -331,10 +345,14 @@ final class FileEdits implements Origins.Listener {
                 if (ofUser && name.equals(Users.DEFAULT) && now.find(kind, name) == null && users.openToAll()) {
                     // a missing line must not open the cluster to everybody
                     overridden(edit);
-                } else if (recordIfOwn(edit, names) && ofUser) {
-                    heldRoles.addAll(Role.namesIn(String.join(" ", edit.content)));
+                } else if (isOwn(edit, names) && wins(edit)) {
+                    timesMs.put(new Change(name, edit.content), edit.timeMs);
+                    if (ofUser) {
+                        heldRoles.addAll(Role.namesIn(String.join(" ", edit.content)));
+                    }
                 }
             }
+            state.record(kind, timesMs.keySet(), change -> Objects.requireNonNull(timesMs.get(change)));
         }
         if (password != null && now.find(SharedKind.USER, Users.DEFAULT) == null) {
             recordPassword(users, password, aclFile != null);

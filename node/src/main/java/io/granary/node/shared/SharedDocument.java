@@ -35,10 +35,12 @@ final class SharedDocument {
     /** By {@link SharedEntry#key}. Never changed. */
     private final TreeMap<String, SharedEntry> entries;
     private final String version;
+    private final long latestMs;
 
     private SharedDocument(TreeMap<String, SharedEntry> entries) {
         this.entries = entries;
         this.version = version(entries.values());
+        this.latestMs = entries.values().stream().mapToLong(entry -> entry.stamp().timeMs()).max().orElse(0);
     }
 
     /** A document with these entries. Of several with the same name, the latest counts. */
@@ -124,7 +126,7 @@ final class SharedDocument {
 
     /** The time for a change that is later than all changes in this document. */
     long nextTimeMs(long nowMs) {
-        return Math.max(nowMs, entries.values().stream().mapToLong(entry -> entry.stamp().timeMs()).max().orElse(0) + 1);
+        return Math.max(nowMs, latestMs + 1);
     }
 
     SharedDocument merge(SharedDocument other) {

@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -115,9 +117,14 @@ final class SharedState {
 
     /** Notes changes that were made at a given time. They lose against later ones, also those that this node does not know yet. */
     synchronized void record(SharedKind kind, Collection<Change> changes, long timeMs) {
+        record(kind, changes, _ -> timeMs);
+    }
+
+    /** The same for changes of different times. Each call copies the document. */
+    synchronized void record(SharedKind kind, Collection<Change> changes, ToLongFunction<Change> timeMs) {
         SharedDocument before = current.document();
         List<SharedEntry> entries = changes.stream().map(change -> new SharedEntry(
-                kind.word(), change.name(), new Stamp(timeMs, random.nextLong()), change.content())).toList();
+                kind.word(), change.name(), new Stamp(timeMs.applyAsLong(change), random.nextLong()), change.content())).toList();
         current = new Content(before.with(entries), current.alone());
         if (phase instanceof Meeting met) {
             phase = new Meeting(met.brought, met.since.with(entries), met.common);
@@ -191,7 +198,7 @@ final class SharedState {
         phase = switch (phase) {
             case Alone alone -> alone;
             case Meeting met when !merged.isOfCluster() ->
-                    new Meeting(merged.only(met.brought.entries()::contains), met.since, met.common);
+                    new Meeting(merged.only(Set.copyOf(met.brought.entries())::contains), met.since, met.common);
             case Meeting _ -> new Member(SharedDocument.EMPTY, before);
             case Member member -> new Member(SharedDocument.EMPTY, member.leftBehind);
         };

@@ -7,6 +7,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.network.Login;
 import io.granary.slots.command.CommandException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Set;
 
 /** Says which users, functions, indexes and settings a standby gets from the active site of its pair, and which belong to each site. */
@@ -35,7 +36,7 @@ final class TravellingNames {
     /** Whether an entry travels. With the password of the other site, the nodes or the operator of this one could not log in. */
     boolean contain(SharedKind kind, String name) {
         return switch (kind) {
-            case USER -> !name.equals(Users.DEFAULT) && !name.equals(SharedUsers.PAIR) && !name.equals(Login.of(configuration).name());
+            case USER -> !usersOfSite().contains(name);
             case SETTING -> SETTINGS.contains(name);
             case ROLE, LIBRARY, INDEX, ALIAS, SYNONYMS, DICTIONARY -> true;
             case FOLLOWING, PROMISE, VERSIONS -> false;
@@ -49,7 +50,11 @@ final class TravellingNames {
 
     /** Whether a user that belongs to this site holds the role. */
     boolean isRoleOfSite(String role) {
-        return users.holders(role).stream().anyMatch(user -> !contain(SharedKind.USER, user));
+        return usersOfSite().stream().anyMatch(user -> users.holds(user, role));
+    }
+
+    private List<String> usersOfSite() {
+        return List.of(Users.DEFAULT, SharedUsers.PAIR, Login.of(configuration).name());
     }
 
     /** Refuses the change of a client that the active site would undo a moment later. */
