@@ -44,7 +44,7 @@ final class CommandRules {
         rules.forEach((name, allow) -> texts.add((allow ? "+" : "-") + name));
         Map<Integer, Set<String>> arguments = new HashMap<>();
         firstArguments.forEach((index, allowed) -> arguments.put(index, Set.copyOf(allowed)));
-        return new CommandRights(all, (BitSet) exceptions.clone(), Map.copyOf(arguments), List.copyOf(texts));
+        return new CommandRights(all, (BitSet) exceptions.clone(), Map.copyOf(arguments), List.copyOf(texts), commands);
     }
 
     /** Allows or forbids all commands, and drops all earlier rules. */

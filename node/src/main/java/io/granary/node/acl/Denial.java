@@ -18,7 +18,8 @@ public record Denial(Reason reason, int argument, @Nullable String database) {
         this(reason, argument, null);
     }
 
-    private static final int NAME_BYTES_MAX = 1024;
+    /** ACL LOG shows this much of a name. */
+    public static final int NAME_BYTES_MAX = 1024;
 
     /** The reason for a denial. The reasons are in ascending order of importance. */
     public enum Reason {

@@ -6,6 +6,7 @@ import io.granary.slots.command.ChannelUse;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeyVisitor;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,17 @@ public final class PermissionCheck implements KeyVisitor {
                 selector -> selector.allowsPrefixes(prefixes, needed) && denial(selector, command, checked, database, databases) == null);
     }
 
+    /** Whether the user may run the request as if its reach were {@link Reach#SHARED}. */
+    public boolean allowsShared(UserRules rules, Command<?> command, Request checked, int database, int databases) {
+        return rules.unrestricted() || rules.selectors().stream().anyMatch(
+                selector -> selector.grants(command, Reach.SHARED) && denial(selector, command, checked, database, databases) == null);
+    }
+
+    /** What a request that the user may run can show and change. */
+    public Visibility visibility(UserRules rules, Command<?> command, Request checked, int database, int databases) {
+        return new Visibility(rules, database, selector -> denial(selector, command, checked, database, databases) == null);
+    }
+
     /** Whether the user may read the key in an argument, with any command. */
     public boolean allowsToRead(UserRules rules, Request checked, int key) {
         request = checked;
@@ -74,7 +86,7 @@ public final class PermissionCheck implements KeyVisitor {
         if (denied != null) {
             return new Denial(Reason.DATABASE, 0, denied);
         }
-        if (!selector.commands().allow(command, checked)) {
+        if (!selector.commands().allow(command, checked) || !selector.grants(command, command.reach())) {
             return new Denial(Reason.COMMAND, 0);
         }
         if (!selector.allKeys() && checked.count() > 1) {

@@ -1,5 +1,7 @@
 package io.granary.node.acl;
 
+import io.granary.slots.command.Command;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,24 @@ public record Selector(
 
     boolean unrestricted() {
         return commands.unrestricted() && allKeys && allChannels && databases == null;
+    }
+
+    /** Whether the selector is enough for a command with this reach, provided that its command rules allow the command. */
+    boolean grants(Command<?> command, Reach reach) {
+        return switch (reach) {
+            case REQUEST, FILTERED -> true;
+            case ALL_KEYS -> ownsAllKeys() || commands.names(command);
+            case SHARED -> (ownsAllKeys() && databases == null) || commands.names(command);
+            case ADMINISTRATION -> keys.isEmpty() || ownsAllKeys() || commands.namesAdministrative(command);
+        };
+    }
+
+    private boolean ownsAllKeys() {
+        return allKeys || allowsPrefixes(List.of(""), KeyPattern.READ_WRITE);
+    }
+
+    boolean allowsDatabase(int database) {
+        return databases == null || databases.contains(database);
     }
 
     boolean allowsToReadAllKeys() {

@@ -15,6 +15,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
@@ -45,6 +46,7 @@ public final class AofCommands {
                         .flags(NO_ASYNC_LOADING, ADMIN, NOSCRIPT),
                 Command.of("WAITAOF", "numlocal:integer numreplicas:integer timeout:integer", this::await)
                         .group(Group.GENERIC)
+                        .reach(Reach.REQUEST)
                         .doc("7.2.0", "O(1)", "Blocks until all of the preceding write commands sent by the connection are"
                                 + " written to the append-only file of the master and/or replicas.")
                         .flags(BLOCKING)

@@ -19,6 +19,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -40,22 +41,27 @@ public final class ClusterReports {
         return Command.family(
                 Group.CLUSTER,
                 Command.of("CLUSTER INFO", "", services.inCluster(this::info))
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(1)", "Returns information about the state of a node.")
                         .flags(LOADING, STALE)
                         .tips("nondeterministic_output"),
                 Command.of("CLUSTER LINKS", "", services.inCluster(this::links))
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N) where N is the total number of Cluster nodes",
                                 "Returns a list of all TCP links to and from peer nodes.")
                         .flags(STALE)
                         .tips("nondeterministic_output"),
                 Command.of("CLUSTER MYID", "", services.inCluster(this::myId))
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(1)", "Returns the ID of a node.")
                         .flags(LOADING, STALE),
                 Command.of("CLUSTER MYSHARDID", "", services.inCluster(this::myShardId))
+                        .reach(Reach.REQUEST)
                         .doc("7.2.0", "O(1)", "Returns the shard ID of a node.")
                         .flags(LOADING, STALE)
                         .tips("nondeterministic_output"),
                 Command.of("CLUSTER NODES", "", services.inCluster(this::nodes))
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(N) where N is the total number of Cluster nodes",
                                 "Returns the cluster configuration for a node.")
                         .flags(LOADING, STALE)
@@ -65,6 +71,7 @@ public final class ClusterReports {
                         .flags(ADMIN, STALE)
                         .tips("nondeterministic_output"),
                 Command.of("CLUSTER SHARDS", "", services.inCluster(this::shards))
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N) where N is the total number of cluster nodes",
                                 "Returns the mapping of cluster slots to shards.")
                         .flags(LOADING, STALE)
@@ -75,6 +82,7 @@ public final class ClusterReports {
                         .tips("nondeterministic_output")
                         .deprecated("5.0.0", "`CLUSTER REPLICAS`"),
                 Command.of("CLUSTER SLOTS", "", services.inCluster(this::slots))
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(N) where N is the total number of Cluster nodes",
                                 "Returns the mapping of cluster slots to nodes.")
                         .flags(LOADING, STALE)

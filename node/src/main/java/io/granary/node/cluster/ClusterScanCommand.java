@@ -16,6 +16,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keys.SlotScan;
 import io.granary.slots.keyspace.Keyspace;
@@ -68,6 +69,7 @@ final class ClusterScanCommand {
         return Command.family(Group.CLUSTER,
                 Command.of("CLUSTERSCAN", "cursor:string [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot]",
                                 services.inCluster(this::scan))
+                        .reach(Reach.FILTERED)
                         .doc("Valkey 9.1.0", "O(N) where N is the number of elements returned.",
                                 "Iterates over the keys in the cluster.")
                         .flags(READONLY, TOUCHES_ARBITRARY_KEYS)

@@ -15,6 +15,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.ReservedKeys;
@@ -54,6 +55,7 @@ public final class ClusterSlotsCommands {
                         .doc("7.0.0", "O(N), N slots in the ranges.", "Assigns new hash slot ranges to a node.")
                         .flags(ADMIN, STALE, NO_ASYNC_LOADING),
                 Command.of("CLUSTER COUNTKEYSINSLOT", "slot", services.inCluster(this::countKeysInSlot))
+                        .reach(Reach.FILTERED)
                         .doc("3.0.0", "O(1)", "Returns the number of keys in a hash slot.")
                         .flags(STALE, WHOLE_KEYSPACE),
                 Command.of("CLUSTER DELSLOTS", "slot [slot ...]", services.inCluster(this::delSlots))
@@ -70,11 +72,13 @@ public final class ClusterSlotsCommands {
                         .doc("3.0.0", "O(1)", "Deletes all slots information from a node.")
                         .flags(ADMIN, STALE, NO_ASYNC_LOADING),
                 Command.of("CLUSTER GETKEYSINSLOT", "slot count", services.inCluster(this::getKeysInSlot))
+                        .reach(Reach.FILTERED)
                         .doc("3.0.0", "O(N) where N is the number of requested keys",
                                 "Returns the key names in a hash slot.")
                         .flags(STALE, WHOLE_KEYSPACE)
                         .tips("nondeterministic_output"),
                 Command.of("CLUSTER KEYSLOT", "key:string", this::keySlot)
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(N) where N is the number of bytes in the key", "Returns the hash slot for a key.")
                         .flags(STALE),
                 setSlot.row());

@@ -18,6 +18,7 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -55,6 +56,7 @@ final class FlushSlotCommand {
     Command<SlotCall> trimRow() {
         return Command.of("TRIMSLOTS", "RANGES numranges startslot endslot [startslot endslot ...]", services.inCluster(this::trim))
                 .group(Group.SERVER)
+                .reach(Reach.ALL_KEYS)
                 .doc("8.4.0", "O(N) where N is the number of keys in the slots",
                         "Removes the keys of slots that have no owner. The node removes those of another node's slots by itself. "
                                 + "Unlike in Redis, it is not allowed in transactions and scripts.")

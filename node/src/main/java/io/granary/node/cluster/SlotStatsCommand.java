@@ -13,6 +13,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Comparator;
@@ -57,6 +58,7 @@ public final class SlotStatsCommand {
                         "<SLOTSRANGE start-slot end-slot | ORDERBY metric [LIMIT limit] [ASC | DESC]>",
                         cluster.inCluster(this::slotStats))
                 .arity(-4)
+                .reach(Reach.ADMINISTRATION)
                 .doc("8.2.0", "O(N) where N is the total number of slots based on arguments. O(N*log(N)) with ORDERBY.",
                         "Returns what each slot of this node's shard holds and costs.")
                 .flags(STALE, LOADING)

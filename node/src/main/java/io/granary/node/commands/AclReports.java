@@ -20,6 +20,7 @@ import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.Reach;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
@@ -87,6 +88,7 @@ public final class AclReports {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.SERVER,
                 Command.of("ACL CAT", "[category]", this::categories)
+                        .reach(Reach.REQUEST)
                         .doc(ACL_SINCE, "O(1), since categories and commands are fixed.",
                                 "Lists the categories, or the commands of one.")
                         .flags(NOSCRIPT, LOADING, STALE),
@@ -94,6 +96,7 @@ public final class AclReports {
                         .doc("7.0.0", "O(1).", "Tells whether a user may run a command, without running it.")
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE),
                 Command.of("ACL GENPASS", "[bits]", this::password)
+                        .reach(Reach.REQUEST)
                         .doc(ACL_SINCE, "O(1)", "Returns a random password.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("ACL HELP", "", (NodeCall call) -> HELP.write(call.request(), call.reply()))
@@ -104,6 +107,7 @@ public final class AclReports {
                         .history("7.2.0", "Added entry ID, timestamp created, and timestamp last updated.")
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE),
                 Command.of("ACL WHOAMI", "", (NodeCall call) -> call.reply().bulk(call.session().user().name()))
+                        .reach(Reach.REQUEST)
                         .doc(ACL_SINCE, "O(1)", "Returns the user of the connection.")
                         .flags(NOSCRIPT, LOADING, STALE));
     }

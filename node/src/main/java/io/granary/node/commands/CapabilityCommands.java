@@ -10,6 +10,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 
 /** CLIENT CAPA and CLIENT IMPORT-SOURCE: what the program behind a connection can do, and that it copies data from another server. */
@@ -24,10 +25,12 @@ public final class CapabilityCommands {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.CONNECTION,
                 Command.of("CLIENT CAPA", "capability [capability ...]", CapabilityCommands::capabilities)
+                        .reach(Reach.REQUEST)
                         .doc("Valkey 8.0.0", "O(1)",
                                 "A client claims its capability. With `redirect`, a replica without cluster mode names its master.")
                         .flags(NOSCRIPT, LOADING, STALE, ALLOW_BUSY),
                 Command.of("CLIENT IMPORT-SOURCE", "<ON | OFF>", this::importSource)
+                        .reach(Reach.REQUEST)
                         .doc("Valkey 8.1.0", "O(1)", "Marks the client as one that imports data. With `import-mode`, it sees expired keys.")
                         .flags(NOSCRIPT, LOADING, STALE));
     }

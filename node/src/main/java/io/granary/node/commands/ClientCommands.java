@@ -26,6 +26,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.HeldLongException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -124,12 +125,15 @@ public final class ClientCommands {
                         .doc("5.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
                 Command.of("CLIENT GETNAME", "", ClientCommands::getName)
+                        .reach(Reach.REQUEST)
                         .doc("2.6.9", "O(1)", "Returns the name of the connection.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT ID", "", (NodeCall call) -> call.reply().integer(call.session().id()))
+                        .reach(Reach.REQUEST)
                         .doc("5.0.0", "O(1)", "Returns the unique client ID of the connection.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT INFO", "", ClientCommands::info)
+                        .reach(Reach.REQUEST)
                         .doc("6.2.0", "O(1)", "Returns information about the connection.")
                         .flags(NOSCRIPT, LOADING, STALE)
                         .tips("nondeterministic_output"),
@@ -137,16 +141,20 @@ public final class ClientCommands {
                         .doc("7.0.0", "O(1)", "Sets the client eviction mode of the connection.")
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT NO-TOUCH", "<ON | OFF>", ClientCommands::noTouch)
+                        .reach(Reach.REQUEST)
                         .doc("7.2.0", "O(1)", "Sets whether this client's commands count as accesses for LRU and LFU.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT REPLY", "<ON | OFF | SKIP>", ClientCommands::replyMode)
+                        .reach(Reach.REQUEST)
                         .doc("3.2.0", "O(1)", "Instructs the server whether to reply to commands.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT SETINFO", "<LIB-NAME libname | LIB-VER libver>", ClientCommands::setInfo)
+                        .reach(Reach.REQUEST)
                         .doc("7.2.0", "O(1)", "Sets information specific to the client or connection.")
                         .flags(NOSCRIPT, LOADING, STALE)
                         .tips("request_policy:all_nodes", "response_policy:all_succeeded"),
                 Command.of("CLIENT SETNAME", "connection-name", ClientCommands::setName)
+                        .reach(Reach.REQUEST)
                         .doc("2.6.9", "O(1)", "Sets the connection name.")
                         .flags(NOSCRIPT, LOADING, STALE)
                         .tips("request_policy:all_nodes", "response_policy:all_succeeded"));

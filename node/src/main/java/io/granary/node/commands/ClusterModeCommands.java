@@ -9,6 +9,7 @@ import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 
 /** ASKING, READONLY, READWRITE: how a client wants its requests to be routed in a cluster. */
@@ -16,14 +17,17 @@ public final class ClusterModeCommands {
 
     public static final List<Command<NodeCall>> TABLE = Command.family(Group.CLUSTER,
             Command.of("ASKING", "", ClusterModeCommands::asking)
+                    .reach(Reach.REQUEST)
                     .doc("3.0.0", "O(1)", "Signals that a cluster client is following an -ASK redirect.")
                     .flags(FAST)
                     .categories(AclCategory.CONNECTION),
             Command.of("READONLY", "", (NodeCall call) -> readOnly(call, true))
+                    .reach(Reach.REQUEST)
                     .doc("3.0.0", "O(1)", "Enables read-only queries for a connection to a Redis Cluster replica node.")
                     .flags(LOADING, STALE, FAST)
                     .categories(AclCategory.CONNECTION),
             Command.of("READWRITE", "", (NodeCall call) -> readOnly(call, false))
+                    .reach(Reach.REQUEST)
                     .doc("3.0.0", "O(1)", "Enables read-write queries for a connection to a Redis Cluster replica node.")
                     .flags(LOADING, STALE, FAST)
                     .categories(AclCategory.CONNECTION));

@@ -18,6 +18,7 @@ import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
@@ -43,30 +44,37 @@ public final class ConnectionCommands {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.CONNECTION,
                 Command.of("AUTH", "[username] password", this::auth)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(N) where N is the number of passwords defined for the user",
                                 "Authenticates the connection.")
                         .flags(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY)
                         .history("6.0.0", "Added ACL style (username and password)."),
                 Command.of("ECHO", "message", ConnectionCommands::echo)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(1)", "Returns the given string.")
                         .flags(LOADING, STALE, FAST),
                 Command.of("HELLO", "[protover [AUTH username password] [SETNAME clientname]]", this::hello)
+                        .reach(Reach.REQUEST)
                         .doc("6.0.0", "O(1)", "Handshakes with the Redis server.")
                         .flags(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY)
                         .history("6.2.0", "`protover` became optional: without it HELLO only reports."),
                 Command.of("PING", "[message]", ConnectionCommands::ping)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(1)", "Returns the server's liveliness response.")
                         .flags(FAST)
                         .tips("request_policy:all_shards", "response_policy:all_succeeded"),
                 Command.of("QUIT", "", ConnectionCommands::quit)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(1)", "Closes the connection.")
                         .arity(-1)
                         .flags(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY)
                         .deprecated("7.2.0", "just closing the connection"),
                 Command.of("RESET", "", this::reset)
+                        .reach(Reach.REQUEST)
                         .doc("6.2.0", "O(1)", "Resets the connection.")
                         .flags(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY),
                 Command.of("SELECT", "index", ConnectionCommands::select)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(1)", "Changes the selected database.")
                         .flags(LOADING, STALE, FAST));
     }

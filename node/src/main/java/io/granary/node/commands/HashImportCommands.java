@@ -13,6 +13,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.Reach;
 import io.granary.slots.hash.ReplacementHash;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
@@ -34,6 +35,7 @@ public final class HashImportCommands {
                 Command.<NodeCall>container("HIMPORT")
                         .doc("8.10.0", "Depends on subcommand.", "A container for commands that import hashes."),
                 Command.of("HIMPORT PREPARE", "fieldset:string field [field ...]", this::prepare)
+                        .reach(Reach.REQUEST)
                         .doc("8.10.0", "O(N*log(N)) where N is the number of fields.",
                                 "Names a set of fields for the other commands of this connection.")
                         .flags(FAST),
@@ -43,9 +45,11 @@ public final class HashImportCommands {
                         .flags(WRITE, DENYOOM)
                         .keys(OW, UPDATE),
                 Command.of("HIMPORT DISCARD", "fieldset:string", this::discard)
+                        .reach(Reach.REQUEST)
                         .doc("8.10.0", "O(1)", "Forgets a set of fields.")
                         .flags(FAST),
                 Command.of("HIMPORT DISCARDALL", "", this::discardAll)
+                        .reach(Reach.REQUEST)
                         .doc("8.10.0", "O(N) where N is the number of prepared field sets.", "Forgets all sets of fields.")
                         .flags(FAST));
     }

@@ -17,6 +17,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
 import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.nio.charset.StandardCharsets;
@@ -57,9 +58,11 @@ public final class MemoryCommands {
                 Command.<NodeCall>container("MEMORY")
                         .doc("4.0.0", "Depends on subcommand.", "A container for memory diagnostics commands."),
                 Command.of("MEMORY DOCTOR", "", this::doctor)
+                        .reach(Reach.REQUEST)
                         .doc("4.0.0", "O(1)", "Outputs a memory problems report.")
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special"),
                 Command.of("MEMORY GROUPS", "", this::groups)
+                        .reach(Reach.FILTERED)
                         .doc("Granary 0.1.0", "O(N) where N is the number of memory groups",
                                 "Returns the limits and the usage of all memory groups.")
                         .flags(LOADING, STALE)
@@ -68,15 +71,18 @@ public final class MemoryCommands {
                         .doc("4.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
                 Command.of("MEMORY MALLOC-STATS", "", this::mallocStats)
+                        .reach(Reach.REQUEST)
                         .doc("4.0.0", "Depends on how much memory is allocated, could be slow",
                                 "Returns the allocator statistics.")
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special"),
                 Command.of("MEMORY PURGE", "", this::purge)
+                        .reach(Reach.REQUEST)
                         .doc("4.0.0", "Depends on how much memory is allocated, could be slow",
                                 "Asks the allocator to release memory.")
                         .flags(WHOLE_KEYSPACE)
                         .tips("request_policy:all_shards", "response_policy:all_succeeded"),
                 Command.of("MEMORY STATS", "", this::stats)
+                        .reach(Reach.FILTERED)
                         .doc("4.0.0", "O(1)", "Returns details about memory usage.")
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special"),
                 Command.of("MEMORY USAGE", "key [SAMPLES count]", MemoryCommands::usage)

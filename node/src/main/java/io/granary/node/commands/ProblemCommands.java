@@ -13,6 +13,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -32,6 +33,7 @@ public final class ProblemCommands {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.SERVER,
                 Command.of("PROBLEMS", "", this::list)
+                        .reach(Reach.ADMINISTRATION)
                         .doc("Granary 0.3.0", "O(N) where N is the number of nodes in the cluster.",
                                 "Returns what is wrong with this node, the worst first. It answers in every state of the node.")
                         .flags(NOSCRIPT, LOADING, STALE, ALLOW_BUSY)

@@ -26,6 +26,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.Reach;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
@@ -58,12 +59,14 @@ public final class ServerCommands {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.SERVER,
                 Command.of("INFO", "[section [section ...]]", this::info)
+                        .reach(Reach.FILTERED)
                         .doc("1.0.0", "O(1)", "Returns information and statistics about the server.")
                         .flags(LOADING, STALE)
                         .categories(AclCategory.DANGEROUS)
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
                         .history("7.0.0", "Added support for taking multiple section arguments."),
                 Command.of("LOLWUT", "[VERSION version]", ServerCommands::lolwut)
+                        .reach(Reach.REQUEST)
                         .doc("5.0.0", "", "Displays computer art and the Redis version")
                         .flags(READONLY, FAST),
                 Command.<NodeCall>container("MODULE")
@@ -84,6 +87,7 @@ public final class ServerCommands {
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE, NO_MULTI, ALLOW_BUSY)
                         .history("7.0.0", "Added the `NOW`, `FORCE` and `ABORT` modifiers."),
                 Command.of("TIME", "", this::time)
+                        .reach(Reach.REQUEST)
                         .doc("2.6.0", "O(1)", "Returns the server time.")
                         .flags(LOADING, STALE, FAST)
                         .tips("nondeterministic_output"));

@@ -19,6 +19,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Watcher;
@@ -36,9 +37,11 @@ public final class TransactionCommands {
 
     public static final List<Command<NodeCall>> TABLE = List.of(
             Command.of("MULTI", "", TransactionCommands::multi)
+                    .reach(Reach.REQUEST)
                     .doc("1.2.0", "O(1)", "Starts a transaction.")
                     .group(Group.TRANSACTIONS).flags(NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY),
             Command.of("EXEC", "[IFEQ key value | IFNE key value | NX key | XX key] ...", TransactionCommands::exec)
+                    .reach(Reach.REQUEST)
                     .doc("1.2.0", "O(N) for N conditions, plus the complexity of commands in the transaction",
                             "Executes all commands in a transaction if all conditions hold.")
                     .history("9.2.0", "Added the `IFEQ`, `IFNE`, `NX` and `XX` options.")
@@ -46,12 +49,14 @@ public final class TransactionCommands {
                     .keySpec(KeySpec.unknown("The keys of the conditions", KeyFlag.RO, KeyFlag.ACCESS))
                     .keyFinder(ExecConditions::keys),
             Command.of("DISCARD", "", TransactionCommands::discard)
+                    .reach(Reach.REQUEST)
                     .doc("2.0.0", "O(N), when N is the number of queued commands", "Discards a transaction.")
                     .group(Group.TRANSACTIONS).flags(NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY),
             Command.of("WATCH", "key [key ...]", TransactionCommands::watch)
                     .doc("2.2.0", "O(1) for every key.", "Monitors changes to keys to determine the execution of a transaction.")
                     .group(Group.TRANSACTIONS).flags(NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY).keys(KeyFlag.RO),
             Command.of("UNWATCH", "", TransactionCommands::unwatch)
+                    .reach(Reach.REQUEST)
                     .doc("2.2.0", "O(1)", "Forgets about watched keys of a transaction.")
                     .group(Group.TRANSACTIONS).flags(NOSCRIPT, LOADING, STALE, FAST, ALLOW_BUSY));
 

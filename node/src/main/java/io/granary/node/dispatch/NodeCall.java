@@ -1,5 +1,8 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.acl.AclLog.Context;
+import io.granary.node.acl.Denial;
+import io.granary.node.acl.Visibility;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
@@ -19,6 +22,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyWait;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Delivery;
@@ -316,6 +320,37 @@ public class NodeCall extends SlotCall {
     @Override
     public boolean mayUseKeysWith(List<String> prefixes, boolean written) {
         return permissions.allowWithPrefixes(caller, request(), prefixes, written);
+    }
+
+    @Override
+    public NameFilter readableKeys() {
+        return permissions.names(caller, request(), Visibility::readableKeys);
+    }
+
+    @Override
+    public NameFilter writableKeys() {
+        return permissions.names(caller, request(), Visibility::writableKeys);
+    }
+
+    @Override
+    public NameFilter countedKeys() {
+        return permissions.names(caller, request(), Visibility::countedKeys);
+    }
+
+    @Override
+    public NameFilter usableChannels() {
+        return permissions.names(caller, request(), Visibility::usableChannels);
+    }
+
+    @Override
+    public boolean mayChangeShared() {
+        return permissions.allowShared(caller, request());
+    }
+
+    @Override
+    public CommandException denied(String name) {
+        permissions.log(caller, Denial.Reason.KEY, ofScript ? Context.LUA : inTransaction() ? Context.MULTI : Context.TOPLEVEL, name);
+        return super.denied(name);
     }
 
     @Override

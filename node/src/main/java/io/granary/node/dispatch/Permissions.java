@@ -5,6 +5,7 @@ import io.granary.node.acl.AclLog.Context;
 import io.granary.node.acl.Denial;
 import io.granary.node.acl.PermissionCheck;
 import io.granary.node.acl.UserRules;
+import io.granary.node.acl.Visibility;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ClientText;
@@ -14,8 +15,10 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,12 +83,32 @@ final class Permissions {
     private @Nullable Denial noted(Caller caller, Command<?> command, Request request, Context context) {
         UserRules rules = caller.user().rules();
         Denial denial = caller.trusted() ? null : check.denial(rules, command, request, database(caller), databases(caller));
-        if (denial != null && caller instanceof ClientSession session) {
-            session.registry().users().log().add(
-                    new AclLog.Event(denial.reason(), context, denial.object(command, request), caller.user().name()),
-                    ClientText.of(session), clock.unixMs());
+        if (denial != null) {
+            log(caller, denial.reason(), context, denial.object(command, request));
         }
         return denial;
+    }
+
+    /** Adds a denial to ACL LOG. */
+    void log(Caller caller, Denial.Reason reason, Context context, String object) {
+        if (caller instanceof ClientSession session) {
+            String name = object.substring(0, Math.min(object.length(), Denial.NAME_BYTES_MAX));
+            session.registry().users().log().add(
+                    new AclLog.Event(reason, context, name, caller.user().name()), ClientText.of(session), clock.unixMs());
+        }
+    }
+
+    /** The names of one kind that a request may show or change. */
+    NameFilter names(Caller caller, Request request, Function<Visibility, NameFilter> kind) {
+        UserRules rules = caller.user().rules();
+        return rules.unrestricted() || caller.trusted() ? NameFilter.ALL
+                : kind.apply(check.visibility(rules, table.find(request), request, database(caller), databases(caller)));
+    }
+
+    /** Whether the user may run the request on what all users share. */
+    boolean allowShared(Caller caller, Request request) {
+        return caller.trusted()
+                || check.allowsShared(caller.user().rules(), table.find(request), request, database(caller), databases(caller));
     }
 
     /** Whether the user may run the request in another database than the selected one. */

@@ -18,6 +18,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.BitSet;
@@ -57,15 +58,18 @@ public final class PubSubCommands {
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
                         .keySpec(KeySpec.range(1, -1, 1, KeyFlag.NOT_KEY)),
                 Command.of("UNSUBSCRIBE", "[channel [channel ...]]", (NodeCall call) -> unsubscribe(call, TopicKind.CHANNEL))
+                        .reach(Reach.REQUEST)
                         .doc("2.0.0", "O(N) where N is the number of channels to unsubscribe.",
                                 "Ends the subscriptions to some or all channels.")
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE),
                 Command.of("PUNSUBSCRIBE", "[pattern [pattern ...]]", (NodeCall call) -> unsubscribe(call, TopicKind.PATTERN))
+                        .reach(Reach.REQUEST)
                         .doc("2.0.0", "O(N) where N is the number of patterns to unsubscribe.",
                                 "Ends the subscriptions to some or all patterns.")
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE),
                 Command.of("SUNSUBSCRIBE", "[shardchannel [shardchannel ...]]",
                                 (NodeCall call) -> unsubscribe(call, TopicKind.SHARD_CHANNEL))
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N) where N is the number of shard channels to unsubscribe.",
                                 "Ends the subscriptions to some or all shard channels.")
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)

@@ -10,6 +10,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.Reach;
 import java.util.List;
 
 /** PUBSUB: which channels and patterns have subscribers on this node. */
@@ -42,22 +43,27 @@ public final class PubSubReports {
                         .doc("6.2.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
                 Command.of("PUBSUB CHANNELS", "[pattern]", (NodeCall call) -> names(call, TopicKind.CHANNEL))
+                        .reach(Reach.FILTERED)
                         .doc("2.8.0", "O(N) where N is the number of channels with subscribers",
                                 "Lists the channels that have subscribers.")
                         .arity(-2).flags(PUBSUB, LOADING, STALE),
                 Command.of("PUBSUB NUMPAT", "", this::patterns)
+                        .reach(Reach.FILTERED)
                         .doc("2.8.0", "O(1)", "Counts the different patterns that have subscribers.")
                         .flags(PUBSUB, LOADING, STALE),
                 Command.of("PUBSUB NUMSUB", "[channel [channel ...]]", (NodeCall call) -> counts(call, TopicKind.CHANNEL))
+                        .reach(Reach.FILTERED)
                         .doc("2.8.0", "O(N) where N is the number of requested channels",
                                 "Counts the subscribers of channels.")
                         .flags(PUBSUB, LOADING, STALE),
                 Command.of("PUBSUB SHARDCHANNELS", "[pattern]", (NodeCall call) -> names(call, TopicKind.SHARD_CHANNEL))
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(N) where N is the number of shard channels with subscribers",
                                 "Lists the shard channels that have subscribers.")
                         .arity(-2).flags(PUBSUB, LOADING, STALE),
                 Command.of("PUBSUB SHARDNUMSUB", "[shardchannel [shardchannel ...]]",
                                 (NodeCall call) -> counts(call, TopicKind.SHARD_CHANNEL))
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(N) where N is the number of requested shard channels",
                                 "Counts the subscribers of shard channels.")
                         .flags(PUBSUB, LOADING, STALE));

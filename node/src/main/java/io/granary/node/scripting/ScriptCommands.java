@@ -27,6 +27,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.HeapLimit;
 import java.util.List;
 import java.util.Locale;
@@ -101,9 +102,11 @@ public final class ScriptCommands {
                 Command.<NodeCall>container("SCRIPT").doc("2.6.0", "Depends on subcommand.", "A container for Lua scripts "
                         + "management commands."),
                 Command.of("SCRIPT DEBUG", "<YES | SYNC | NO> [engine:string]", ScriptCommands::debug)
+                        .reach(Reach.REQUEST)
                         .doc("3.2.0", "O(1)", "Sets the debug mode of server-side Lua scripts.")
                         .flags(NOSCRIPT),
                 Command.of("SCRIPT EXISTS", "sha1 [sha1 ...]", this::exists)
+                        .reach(Reach.REQUEST)
                         .doc("2.6.0", "O(N) with N being the number of scripts to check (so checking a single script is an O(1) "
                                 + "operation).", "Tells which scripts the node knows.")
                         .flags(NOSCRIPT)
@@ -122,6 +125,7 @@ public final class ScriptCommands {
                         .flags(NOSCRIPT, ALLOW_BUSY)
                         .tips("request_policy:all_shards", "response_policy:one_succeeded"),
                 Command.of("SCRIPT LOAD", "script", this::load)
+                        .reach(Reach.REQUEST)
                         .doc("2.6.0", "O(N) with N being the length in bytes of the script body.",
                                 "Makes a script known to the node.")
                         .flags(NOSCRIPT, STALE)

@@ -21,6 +21,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
@@ -69,6 +70,7 @@ public final class StandaloneCommands {
                         .doc("Granary 0.1.0", "O(1)", "An internal command. Makes the connection that of a client of a standalone server.")
                         .flags(ADMIN, NO_ASYNC_LOADING, NO_MULTI, NOSCRIPT, STALE, SKIP_SLOWLOG),
                 Command.of(StandaloneDatabases.SELECT, "index", StandaloneCommands::select).group(Group.CONNECTION)
+                        .reach(Reach.REQUEST)
                         .doc("7.4.0", "O(1)",
                                 "An internal command. Selects a database of a standalone server in the replication log.")
                         .flags(LOADING, STALE, FAST, NOSCRIPT));

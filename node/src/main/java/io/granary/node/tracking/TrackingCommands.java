@@ -10,6 +10,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,19 +26,23 @@ public final class TrackingCommands {
     public List<Command<NodeCall>> table() {
         return Command.family(Group.CONNECTION,
                 Command.of("CLIENT CACHING", "<YES | NO>", TrackingCommands::caching)
+                        .reach(Reach.REQUEST)
                         .doc("6.0.0", "O(1)", "Says whether the keys of the next command are tracked.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT GETREDIR", "", (NodeCall call) -> call.reply().integer(redirect(call)))
+                        .reach(Reach.REQUEST)
                         .doc("6.0.0", "O(1)", "Tells to which client this connection's invalidations are redirected.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT TRACKING",
                                 "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT]"
                                         + " [NOLOOP]",
                                 this::track)
+                        .reach(Reach.FILTERED)
                         .doc("6.0.0", "O(1). Some options may introduce additional complexity.",
                                 "Tells the client when keys change that it has read.")
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT TRACKINGINFO", "", TrackingCommands::info)
+                        .reach(Reach.REQUEST)
                         .doc("6.2.0", "O(1)", "Tells how keys are tracked for this connection.")
                         .flags(NOSCRIPT, LOADING, STALE));
     }

@@ -47,6 +47,7 @@ public final class Command<C> {
     private @Nullable KeyFinder keyFinder;
     private KeySpecs keySpecs = KeySpecs.NONE;
     private ChannelUse channelUse = ChannelUse.NONE;
+    private @Nullable Reach reach;
     private FeatureLevel level = FeatureLevel.REDIS;
 
     private int firstKey;
@@ -90,6 +91,7 @@ public final class Command<C> {
         keyFinder = row.keyFinder;
         keySpecs = row.keySpecs;
         channelUse = row.channelUse;
+        reach = row.reach;
         level = row.level;
         firstKey = row.firstKey;
         lastKey = row.lastKey;
@@ -215,6 +217,13 @@ public final class Command<C> {
         return row;
     }
 
+    /** Declares what the command can show or change besides the keys and channels in its request. */
+    public Command<C> reach(Reach newReach) {
+        Command<C> row = new Command<>(this);
+        row.reach = newReach;
+        return row;
+    }
+
     private Command<C> withKeys(List<KeySpec> uses, boolean placed, @Nullable KeyFinder finder) {
         Command<C> row = new Command<>(this);
         row.keyUses = List.copyOf(uses);
@@ -287,6 +296,7 @@ public final class Command<C> {
     static <C> Command<C> row(Command<? super C> declared, int index, @Nullable Command<C> container) {
         Command<C> row = new Command<>(declared);
         row.checkKeys();
+        row.reach = row.reach();
         row.index = index;
         row.container = container;
         return row;
@@ -417,6 +427,21 @@ public final class Command<C> {
 
     public KeySpecs keySpecs() {
         return keySpecs;
+    }
+
+    /** The declared reach, or else the one that follows from the flags, keys and channels. */
+    public Reach reach() {
+        if (reach != null) {
+            return reach;
+        }
+        if (!hasBody() || fullName.endsWith("|help")) {
+            return Reach.REQUEST;
+        }
+        if (is(CommandFlag.ADMIN)) {
+            return Reach.ADMINISTRATION;
+        }
+        boolean usesOthers = is(CommandFlag.WHOLE_KEYSPACE) || is(CommandFlag.TOUCHES_ARBITRARY_KEYS);
+        return !usesOthers && (keySpecs.any() || channelUse != ChannelUse.NONE) ? Reach.REQUEST : Reach.SHARED;
     }
 
     public ChannelUse channelUse() {

@@ -457,4 +457,36 @@ public class SlotCall extends KeyLookup {
     public boolean mayReadAllKeys() {
         return true;
     }
+
+    // ---- for commands whose reach is FILTERED ----
+
+    /** The keys that the caller may read in the selected database. A reply must not contain any other name. */
+    public NameFilter readableKeys() {
+        return NameFilter.ALL;
+    }
+
+    /** The keys that the caller may change with this request. Other named objects belong to the caller if their names match. */
+    public NameFilter writableKeys() {
+        return NameFilter.ALL;
+    }
+
+    /** The keys that statistics count: the readable ones, or all for a user without any key pattern, such as a monitoring agent. */
+    public NameFilter countedKeys() {
+        return NameFilter.ALL;
+    }
+
+    /** The channels that the caller may use. */
+    public NameFilter usableChannels() {
+        return NameFilter.ALL;
+    }
+
+    /** Whether the caller could run this request if its reach were {@link Reach#SHARED}. */
+    public boolean mayChangeShared() {
+        return true;
+    }
+
+    /** Records in ACL LOG that the caller has no permission for a key or another named object, and returns the error to throw. */
+    public CommandException denied(String name) {
+        return new CommandException("NOPERM No permissions to access a key");
+    }
 }

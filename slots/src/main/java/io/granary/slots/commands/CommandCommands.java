@@ -16,6 +16,7 @@ import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
 import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -64,26 +65,33 @@ public final class CommandCommands {
         CommandCommands bodies = new CommandCommands(table);
         List<Command<SlotCall>> rows = List.of(
                 Command.of("COMMAND", "", bodies::all)
+                        .reach(Reach.REQUEST)
                         .doc("2.8.13", "O(N), N commands", "Returns details of all commands.")
                         .arity(-1)
                         .tips(ORDER_OF_OUTPUT_VARIES),
                 Command.of("COMMAND COUNT", "", bodies::count)
+                        .reach(Reach.REQUEST)
                         .doc("2.8.13", "O(1)", "Counts the commands."),
                 Command.of("COMMAND DOCS", "[command-name [command-name ...]]", bodies::docs)
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N), N commands looked up", "Returns the documentation of some or all commands.")
                         .tips(ORDER_OF_OUTPUT_VARIES),
                 Command.of("COMMAND GETKEYS", "command [arg [arg ...]]", bodies::keys)
+                        .reach(Reach.REQUEST)
                         .doc("2.8.13", "O(N), N arguments", "Extracts the keys of a whole command."),
                 Command.of("COMMAND GETKEYSANDFLAGS", "command [arg [arg ...]]", bodies::keysAndFlags)
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N), N arguments", "Extracts the keys of a whole command and how it uses them."),
                 Command.of("COMMAND HELP", "", CommandCommands::help)
                         .doc("5.0.0", "O(1)", "Tells of the subcommands."),
                 Command.of("COMMAND INFO", "[command-name [command-name ...]]", bodies::info)
+                        .reach(Reach.REQUEST)
                         .doc("2.8.13", "O(N), N commands looked up", "Returns details of some or all commands.")
                         .history("7.0.0", "Without a name it tells of all commands.")
                         .tips(ORDER_OF_OUTPUT_VARIES),
                 Command.of("COMMAND LIST", "[FILTERBY <MODULE module-name | ACLCAT category | PATTERN pattern>]",
                         bodies::list)
+                        .reach(Reach.REQUEST)
                         .doc("7.0.0", "O(N), N commands", "Lists the names of commands.")
                         .tips(ORDER_OF_OUTPUT_VARIES));
         return rows.stream().map(row -> row.group(Group.SERVER).flags(LOADING, STALE).categories(CONNECTION)).toList();

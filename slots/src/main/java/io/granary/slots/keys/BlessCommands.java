@@ -14,6 +14,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class BlessCommands {
                 .flags(READONLY, FAST)
                 .keys(RO),
         Command.of("BLESS SCAN", "cursor NO-EVICT [COUNT count]", BlessCommands::scan)
+                .reach(Reach.FILTERED)
                 .doc("8.12.0", "O(N) for a complete iteration, where N is the number of keys in the database.",
                         "Iterates over the keys that are protected from eviction.")
                 .flags(READONLY, TOUCHES_ARBITRARY_KEYS, WHOLE_KEYSPACE)

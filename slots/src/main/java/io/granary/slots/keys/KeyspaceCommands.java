@@ -12,6 +12,7 @@ import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.CursorMark;
 import io.granary.slots.keyspace.Keyspace;
@@ -28,12 +29,14 @@ public final class KeyspaceCommands {
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.GENERIC,
         Command.of("DBSIZE", "", KeyspaceCommands::dbsize)
+                .reach(Reach.FILTERED)
                 .doc("1.0.0", "O(1)", "Returns the number of keys in the database.")
                 .group(Group.SERVER)
                 .flags(READONLY, FAST, WHOLE_KEYSPACE)
                 .categories(KEYSPACE)
                 .tips("request_policy:all_shards", "response_policy:agg_sum"),
         Command.of("FLUSHALL", "[ASYNC | SYNC]", (SlotCall call) -> flush(call, true))
+                .reach(Reach.ALL_KEYS)
                 .doc("1.0.0", "O(N) where N is the total number of keys in all databases",
                         "Removes all keys from all databases.")
                 .group(Group.SERVER)
@@ -43,6 +46,7 @@ public final class KeyspaceCommands {
                 .history("4.0.0", "Added the `ASYNC` flushing mode modifier.")
                 .history("6.2.0", "Added the `SYNC` flushing mode modifier."),
         Command.of("FLUSHDB", "[ASYNC | SYNC]", (SlotCall call) -> flush(call, false))
+                .reach(Reach.ALL_KEYS)
                 .doc("1.0.0", "O(N) where N is the number of keys in the selected database",
                         "Remove all keys from the current database.")
                 .group(Group.SERVER)
@@ -52,22 +56,26 @@ public final class KeyspaceCommands {
                 .history("4.0.0", "Added the `ASYNC` flushing mode modifier.")
                 .history("6.2.0", "Added the `SYNC` flushing mode modifier."),
         Command.of("KEYS", "pattern", KeyspaceCommands::keys).alsoWith(1)
+                .reach(Reach.FILTERED)
                 .doc("1.0.0", "O(N), N keys in the database, for short names and patterns.",
                         "Returns all key names that match a pattern.")
                 .flags(READONLY, WHOLE_KEYSPACE)
                 .categories(KEYSPACE, DANGEROUS)
                 .tips("request_policy:all_shards", "nondeterministic_output_order"),
         Command.of("RANDOMKEY", "", KeyspaceCommands::randomkey)
+                .reach(Reach.FILTERED)
                 .doc("1.0.0", "O(1)", "Returns a random key name from the database.")
                 .flags(READONLY, TOUCHES_ARBITRARY_KEYS, WHOLE_KEYSPACE)
                 .tips("request_policy:all_shards", "response_policy:special", "nondeterministic_output"),
         Command.of("SCAN", "cursor [MATCH pattern] [COUNT count] [TYPE type]", KeyspaceCommands::scan)
+                .reach(Reach.FILTERED)
                 .doc("2.8.0", "O(1) for every call. O(N) for a complete iteration, N elements.",
                         "Iterates over the key names in the database.")
                 .flags(READONLY, TOUCHES_ARBITRARY_KEYS, WHOLE_KEYSPACE)
                 .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
                 .history("6.0.0", "Added the `TYPE` subcommand."),
         Command.of("SWAPDB", "index1 index2", KeyspaceCommands::swapdb)
+                .reach(Reach.ALL_KEYS)
                 .doc("4.0.0", "O(N), N clients that watch or wait for keys of the two databases.",
                         "Swaps two Redis databases.")
                 .group(Group.SERVER)

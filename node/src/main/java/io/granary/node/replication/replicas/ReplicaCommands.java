@@ -25,6 +25,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.channel.Channel;
@@ -90,6 +91,7 @@ public final class ReplicaCommands {
                         .flags(NOSCRIPT, LOADING, STALE, FAST)
                         .categories(AclCategory.ADMIN, AclCategory.DANGEROUS),
                 Command.of("WAIT", "numreplicas:integer timeout:integer", this::await).group(Group.GENERIC)
+                        .reach(Reach.REQUEST)
                         .doc("3.0.0", "O(1)",
                                 "Blocks until the asynchronous replication of all preceding write commands sent by the"
                                         + " connection is completed.")
