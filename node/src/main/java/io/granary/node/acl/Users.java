@@ -119,6 +119,12 @@ public final class Users {
         return known != null && new PermissionCheck().denial(user.rules(), known, new Request(), 0, 1) == null;
     }
 
+    /** Whether one selector of a user allows a command and reading all keys, and writing them if {@code written}. */
+    public boolean mayRunOnAllKeys(User user, String command, boolean written) {
+        Command<?> known = commands.find(command);
+        return known != null && new PermissionCheck().allowsWithPrefixes(user.rules(), known, new Request(), 0, 1, List.of(""), written);
+    }
+
     /** All users in the order of the bytes of their names. */
     public Collection<User> all() {
         return byName.values();
