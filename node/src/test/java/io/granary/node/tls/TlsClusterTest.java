@@ -80,7 +80,9 @@ final class TlsClusterTest {
             // WAIT would not wait for the write, because each call has a connection of its own
             await().until(() -> ask(replica, "DBSIZE").equals(ask(one, "DBSIZE")));
             one.stop();
-            await().until(() -> replica.view().myself().is(NodeFlag.PRIMARY) && two.view().ok());
+            // the other primary redirects to the stopped node until it has heard of the successor
+            await().until(() -> replica.view().myself().is(NodeFlag.PRIMARY) && two.view().ok()
+                    && two.view().owner(slotOf(kept)).id().equals(replica.id()));
             assertThat(ask(two, "GET", kept)).isEqualTo("3");
             one.start();
             cluster.awaitOk();
