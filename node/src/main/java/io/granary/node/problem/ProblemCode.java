@@ -129,6 +129,8 @@ public enum ProblemCode {
 
     // ---- logins and certificates ----
 
+    /** Its facts are {@code user} and {@code rules}, the missing ones with spaces between them. */
+    NODE_PERMISSIONS("Give the user these rules with ACL SETUSER"),
     /** The node of the problem refuses the login. */
     NODE_LOGIN("Set masteruser and masterauth to a login that the nodes accept"),
     CERTIFICATE_REFUSED("Give each node a certificate for server and client authentication, of an authority that all nodes trust"),

@@ -103,7 +103,7 @@ public final class Sharing {
     }
 
     /** Whether the node shares anything. */
-    boolean isOn() {
+    public boolean isOn() {
         return clustered && (needed || !parts.isEmpty());
     }
 

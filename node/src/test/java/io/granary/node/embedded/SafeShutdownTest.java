@@ -3,7 +3,9 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.cluster.NodePermission;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.NodeUser;
 import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.CliText;
@@ -25,7 +27,7 @@ final class SafeShutdownTest {
     @Simulated
     @Tag("system")
     void aPrimaryIsNeededUntilAReplicaHasTakenOver() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, NodeUser.allowing(NodePermission.FAILOVER))) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
             assertThat(primary.concludes("safe nosave")).isFalse();

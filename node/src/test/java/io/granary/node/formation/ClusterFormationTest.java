@@ -9,8 +9,11 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.Node;
 import io.granary.node.Surroundings;
+import io.granary.node.cluster.NodePermission;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.NodeUser;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -114,6 +117,16 @@ class ClusterFormationTest {
         assertThat(view(5).ranges()).extracting(range -> range.owner().port())
                 .containsExactly(ports.get(0), ports.get(1), ports.get(2));
         assertThat(view(5).myself().primary()).isEqualTo(view(2).myself().id());
+    }
+
+    @Simulated
+    @Tag("system")
+    void theRulesForFormationAreEnoughForTheNodesUser() throws Exception {
+        for (int i = 0; i < NODES; i++) {
+            start(i, NodeUser.allowing(NodePermission.FORMATION));
+        }
+        await().atMost(PATIENCE).until(this::isFormed);
+        assertThat(ports).map(port -> OneRequest.cli(port, "ACL", "LOG")).containsOnly("(empty array)");
     }
 
     @Simulated

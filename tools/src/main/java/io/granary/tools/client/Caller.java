@@ -22,6 +22,11 @@ public record Caller(String program, boolean local, String options) {
         return program + " " + verb + (local ? "" : " " + node) + (arguments.isEmpty() ? "" : " " + arguments) + options;
     }
 
+    /** The text as one word of the shell. */
+    public static String word(String text) {
+        return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
     /** What starts nodes that are down; empty if this tool cannot know. */
     public String start() {
         return local ? program + " up" + options : "";

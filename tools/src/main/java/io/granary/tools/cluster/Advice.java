@@ -87,7 +87,9 @@ final class Advice {
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
             case NODE_UNREACHABLE -> forBus(node, problem, involved.stream().filter(NodeReport::runs).toList());
             case SLOTS_UNOWNED -> againstVotes().orElse(assignSlots());
-            case NODE_LOGIN -> specific(problem, problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD"));
+            case NODE_PERMISSIONS -> permitting(problem);
+            case NODE_LOGIN -> root(involved, Set.of(ProblemCode.NODE_PERMISSIONS)).filter(_ -> problem.cause().contains("NOPERM"))
+                    .orElse(specific(problem, problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD")));
             case PAUSED -> specific(problem, "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE"), node);
             case MEMORY_FULL -> specific(problem, room(node), allHaveLimits() ? survey.answering() : List.of(node));
             case AOF_FAILED, NODES_FILE_FAILED -> stalled(List.of(node)).orElse(usual);
@@ -109,6 +111,18 @@ final class Advice {
                     starting(survey.owners()).orElse(new SiteAdvice(survey, problem).remedy());
             case null, default -> usual;
         };
+    }
+
+    /** Nodes may lack different rules, because a node knows only of its own data. One command has them all. */
+    private Remedy permitting(NodeProblem problem) {
+        String user = problem.facts().getOrDefault("user", "");
+        List<String> rules = survey.complaints().map(Complaint::problem)
+                .filter(each -> each.is(ProblemCode.NODE_PERMISSIONS) && user.equals(each.facts().get("user")))
+                .flatMap(each -> Stream.of(each.facts().getOrDefault("rules", "").split(" "))).distinct().toList();
+        // no pattern may follow ~*
+        String words = Stream.concat(Stream.of(user), rules.stream().filter(rule -> !rule.equals("%R~*") || !rules.contains("~*")))
+                .map(Caller::word).collect(Collectors.joining(" "));
+        return specific(problem, "Run " + survey.command("call", "ACL SETUSER " + words), user);
     }
 
     /** A node offers its {@link WayOut} without knowing whether the awaited nodes run, so that is not the usual remedy. */

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.client.Caller;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,6 @@ final class Suggestion {
 
     /** The text as one word of the shell. */
     static String word(String text) {
-        return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+        return Caller.word(text);
     }
 }

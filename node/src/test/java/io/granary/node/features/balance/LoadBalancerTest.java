@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.node.cluster.NodePermission;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.fault.Faults;
+import io.granary.node.kit.NodeUser;
 import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
@@ -96,8 +98,8 @@ class LoadBalancerTest {
     }
 
     private static EmbeddedCluster start(int primaries) {
-        return EmbeddedCluster.startWithReplicas(
-                primaries, 1, "--cluster-balance-period", "200", "--cluster-node-timeout", "5000", "--enable-debug-command", "yes");
+        return EmbeddedCluster.startWithReplicas(primaries, 1, NodeUser.allowing(NodePermission.BALANCING,
+                "--cluster-balance-period", "200", "--cluster-node-timeout", "5000", "--enable-debug-command", "yes"));
     }
 
     private static SlotSet owned(EmbeddedCluster cluster, int node) {
