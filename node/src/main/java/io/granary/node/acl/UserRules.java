@@ -21,6 +21,7 @@ public final class UserRules {
 
     /** Made at the first use. Each thread gets an equal text. */
     private @Nullable String shown;
+    private volatile @Nullable PushedKeys pushedKeys;
 
     /**
      * @param nopass         whether every password works
@@ -81,6 +82,16 @@ public final class UserRules {
     /** The selectors that decide about a request: the user's own, then those of its roles. */
     List<Selector> selectors() {
         return selectors;
+    }
+
+    /** The keys that push messages may name. They are computed at the first use. */
+    public PushedKeys pushedKeys() {
+        PushedKeys known = pushedKeys;
+        if (known == null) {
+            known = new PushedKeys(this);
+            pushedKeys = known;
+        }
+        return known;
     }
 
     List<Role> roles() {

@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import io.granary.node.acl.PushedKeys;
 import io.granary.node.acl.User;
 import io.granary.node.transaction.Transaction;
 import io.granary.resp.ReplyWriter;
@@ -181,6 +182,11 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     @Override
     public final User user() {
         return user;
+    }
+
+    /** The keys that push messages to this client may name. From any thread. */
+    public final PushedKeys pushedKeys() {
+        return user.rules().pushedKeys();
     }
 
     /** Gives the client the rights of a user, logged in or not. */

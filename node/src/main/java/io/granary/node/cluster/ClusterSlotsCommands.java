@@ -15,6 +15,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.DatabaseNumbers;
@@ -30,6 +31,7 @@ import java.util.stream.IntStream;
 public final class ClusterSlotsCommands {
 
     private static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
+    private static final int COUNT_STEP = 1000;
 
     private final ClusterServices services;
     private final OperatorReplies replies;
@@ -170,11 +172,27 @@ public final class ClusterSlotsCommands {
         lock.lock();
         try {
             boolean markers = showsMarkers((int) slot);
+            // Nodes and tools decide from the count of a slot in transit whether any key is left, so it includes the keys of all users.
+            NameFilter counted = isInTransit((int) slot) ? NameFilter.ALL : call.countedKeys();
             call.reply().integer(stores(call, (int) slot).stream()
-                    .mapToLong(store -> markers ? store.size() : store.sizeWithoutMarkers()).sum());
+                    .mapToLong(store -> !counted.isAll() ? count(store, counted) : markers ? store.size() : store.sizeWithoutMarkers())
+                    .sum());
         } finally {
             lock.unlock();
         }
+    }
+
+    private static long count(SlotStore store, NameFilter counted) {
+        long[] count = {0};
+        long cursor = 0;
+        do {
+            cursor = store.table().scan(cursor, COUNT_STEP, record -> count[0] += matches(counted, store, record) ? 1 : 0);
+        } while (cursor != 0);
+        return count[0];
+    }
+
+    private static boolean matches(NameFilter names, SlotStore store, long record) {
+        return names.matches(store.memory(), store.keyOffset(record), store.keyLength(record));
     }
 
     private void getKeysInSlot(SlotCall call) {
@@ -186,7 +204,7 @@ public final class ClusterSlotsCommands {
         StripeLock lock = call.keyspace().lock((int) slot);
         lock.lock();
         try {
-            replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot));
+            replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot), call.readableKeys());
         } finally {
             lock.unlock();
         }
@@ -218,15 +236,15 @@ public final class ClusterSlotsCommands {
     }
 
     /** Replies with the first keys of a slot, database by database. A name that is in several of them is there once. */
-    private static void replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers) {
+    private static void replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers, NameFilter readable) {
         long mark = reply.buffer().mark();
         long replied = 0;
         for (int i = 0; i < stores.size(); i++) {
             SlotStore store = stores.get(i);
             List<SlotStore> before = stores.subList(0, i);
             LongPredicate isNew = record -> before.stream().allMatch(other -> other.find(store.key(record)) == SlotStore.NONE);
-            LongPredicate isShown = record -> markers
-                    || !ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record));
+            LongPredicate isShown = record -> matches(readable, store, record)
+                    && (markers || !ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record)));
             for (long record : records(store, (int) Math.min(count - replied, store.size()), isShown.and(isNew))) {
                 reply.bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
                 replied++;

@@ -10,6 +10,7 @@ import io.granary.node.condition.GroupFigures;
 import io.granary.node.condition.GroupGuard;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.MemoryFigures;
+import io.granary.node.info.StatisticsReader;
 import io.granary.node.scripting.ScriptFigures;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -118,7 +119,7 @@ public final class MemoryCommands {
     }
 
     private void groups(NodeCall call) {
-        List<GroupFigures> figures = groups.figures();
+        List<GroupFigures> figures = groups.figures(StatisticsReader.of(call)::seesGroup);
         ReplyWriter reply = call.reply();
         reply.array(figures.size());
         for (GroupFigures group : figures) {
@@ -150,9 +151,10 @@ public final class MemoryCommands {
     private void stats(NodeCall call) {
         MemoryFigures.Snapshot now = figures.get().now();
         List<Integer> databases = new ArrayList<>();
+        StatisticsReader reader = StatisticsReader.of(call);
         long keys = 0;
         for (int db : keyspace.numbers().atServer(call.session().database()).toArray()) {
-            if (keyspace.size(db) > 0) {
+            if (keyspace.size(db) > 0 && reader.seesDatabase(keyspace.numbers().forClients(db))) {
                 databases.add(db);
                 keys += keyspace.sizeForClients(db);
             }

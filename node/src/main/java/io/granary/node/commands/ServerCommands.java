@@ -17,6 +17,7 @@ import io.granary.node.condition.BusyScripts;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.BuiltInModule;
 import io.granary.node.info.Info;
+import io.granary.node.info.StatisticsReader;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.Shutdown.Wish;
 import io.granary.node.system.Version;
@@ -102,7 +103,7 @@ public final class ServerCommands {
                 wanted.add(word);
             }
         }
-        String text = all.text(call.argc() == 1 ? Set.of("default") : wanted, call.database());
+        String text = all.text(call.argc() == 1 ? Set.of("default") : wanted, call.database(), StatisticsReader.of(call));
         call.reply().verbatim("txt", text.getBytes(StandardCharsets.ISO_8859_1));
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -140,22 +141,27 @@ public final class GroupGuard {
 
     /** All groups in their order, and the default group at the end. There are none if no group is defined. */
     public List<GroupFigures> figures() {
+        return figures(_ -> true);
+    }
+
+    /** As {@link #figures()}, for some of the groups. */
+    public List<GroupFigures> figures(Predicate<MemoryGroup> wanted) {
         List<GroupFigures> figures = new ArrayList<>();
         for (MemoryGroup group : groups.defined()) {
             if (!group.name().equals(MemoryGroup.DEFAULT)) {
-                add(groups.numberOf(group), figures);
+                add(groups.numberOf(group), wanted, figures);
             }
         }
         if (groups.active()) {
-            add(MemoryGroups.DEFAULT, figures);
+            add(MemoryGroups.DEFAULT, wanted, figures);
         }
         return figures;
     }
 
-    private void add(int number, List<GroupFigures> figures) {
+    private void add(int number, Predicate<MemoryGroup> wanted, List<GroupFigures> figures) {
         MemoryGroup group = groups.withNumber(number);
         // CONFIG SET may have removed the group meanwhile.
-        if (group != null) {
+        if (group != null && wanted.test(group)) {
             figures.add(new GroupFigures(group.name(), groups.keys(number), groups.bytes(number), limitBytes(group),
                     reserveBytes(group), group.clusterWide(), group.policy(policyOfNode), groups.evicted(number),
                     evictions.get(number).refused()));

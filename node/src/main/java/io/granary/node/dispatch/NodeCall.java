@@ -337,6 +337,11 @@ public class NodeCall extends SlotCall {
         return permissions.names(caller, request(), Visibility::countedKeys);
     }
 
+    /** As {@link #countedKeys}, in the database that clients select with this number. */
+    public NameFilter countedKeysIn(int number) {
+        return permissions.namesIn(number, caller, request(), Visibility::countedKeys);
+    }
+
     @Override
     public NameFilter usableChannels() {
         return permissions.names(caller, request(), Visibility::usableChannels);
@@ -349,8 +354,18 @@ public class NodeCall extends SlotCall {
 
     @Override
     public CommandException denied(String name) {
-        permissions.log(caller, Denial.Reason.KEY, ofScript ? Context.LUA : inTransaction() ? Context.MULTI : Context.TOPLEVEL, name);
+        permissions.log(caller, Denial.Reason.KEY, context(), name);
         return super.denied(name);
+    }
+
+    /** Records in ACL LOG that the caller may not use the command in this way, and returns the error to throw. */
+    public CommandException deniedCommand(String reason) {
+        permissions.log(caller, Denial.Reason.COMMAND, context(), services.table().find(request()).fullName());
+        return new CommandException("NOPERM " + reason);
+    }
+
+    private Context context() {
+        return ofScript ? Context.LUA : inTransaction() ? Context.MULTI : Context.TOPLEVEL;
     }
 
     @Override

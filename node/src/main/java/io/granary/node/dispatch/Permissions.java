@@ -100,9 +100,14 @@ final class Permissions {
 
     /** The names of one kind that a request may show or change. */
     NameFilter names(Caller caller, Request request, Function<Visibility, NameFilter> kind) {
+        return namesIn(database(caller), caller, request, kind);
+    }
+
+    /** As {@link #names}, in the database that clients select with this number. */
+    NameFilter namesIn(int number, Caller caller, Request request, Function<Visibility, NameFilter> kind) {
         UserRules rules = caller.user().rules();
         return rules.unrestricted() || caller.trusted() ? NameFilter.ALL
-                : kind.apply(check.visibility(rules, table.find(request), request, database(caller), databases(caller)));
+                : kind.apply(check.visibility(rules, table.find(request), request, number, databases(caller)));
     }
 
     /** Whether the user may run the request on what all users share. */

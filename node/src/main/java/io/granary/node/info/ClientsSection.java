@@ -34,7 +34,8 @@ public record ClientsSection(
                 .field("total_watched_keys", sums.watchedKeys())
                 .field("total_blocking_keys", keyspace.awaited())
                 .field("total_blocking_keys_on_nokey", keyspace.awaitedWithoutValue());
-        registry.userShares().all().forEach(share -> out.parts("user_limit_" + share.limit().user(),
+        registry.userShares().all().stream().filter(share -> out.reader().seesUser(share.limit().user())).forEach(share -> out.parts(
+                "user_limit_" + share.limit().user(),
                 InfoWriter.Part.of("ops", share.limit().requestsPerSecond()), InfoWriter.Part.of("clients", share.limit().clients()),
                 InfoWriter.Part.of("connected", share.clients()), InfoWriter.Part.of("delayed", share.delayed()),
                 InfoWriter.Part.of("refused", share.refused())));

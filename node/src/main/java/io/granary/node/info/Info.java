@@ -31,8 +31,8 @@ public final class Info {
      *
      * @param database the index of the database that the client has selected
      */
-    public String text(Set<String> wanted, int database) {
-        InfoText out = new InfoText(database);
+    public String text(Set<String> wanted, int database, StatisticsReader reader) {
+        InfoText out = new InfoText(database, reader);
         boolean all = wanted.stream().anyMatch(EVERYTHING::contains);
         boolean byDefault = wanted.contains(DEFAULT);
         for (InfoSection section : sections) {

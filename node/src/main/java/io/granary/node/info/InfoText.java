@@ -5,9 +5,16 @@ final class InfoText implements InfoWriter {
 
     private final StringBuilder text = new StringBuilder(4096);
     private final int database;
+    private final StatisticsReader reader;
 
-    InfoText(int database) {
+    InfoText(int database, StatisticsReader reader) {
         this.database = database;
+        this.reader = reader;
+    }
+
+    @Override
+    public StatisticsReader reader() {
+        return reader;
     }
 
     @Override

@@ -11,6 +11,11 @@ public interface InfoWriter {
         return -1;
     }
 
+    /** Decides about the fields that describe the keys or the name of a user. */
+    default StatisticsReader reader() {
+        return StatisticsReader.OPERATOR;
+    }
+
     /** Begins a section. */
     void heading(String name);
 

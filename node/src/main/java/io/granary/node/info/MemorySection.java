@@ -81,7 +81,7 @@ public record MemorySection(
         writeBudget(out);
         compression.write(out);
         if (groups.active()) {
-            groups.figures().forEach(group -> write(out, group));
+            groups.figures(out.reader()::seesGroup).forEach(group -> write(out, group));
             out.field("memory_groups_changing", groups.isRegrouping());
         }
     }

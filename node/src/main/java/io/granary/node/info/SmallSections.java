@@ -51,7 +51,7 @@ public final class SmallSections {
             for (int number = 0; number < keyspace.numbers().countAtServer(first); number++) {
                 int db = keyspace.numbers().ofClient(first, number);
                 long keys = keyspace.sizeForClients(db);
-                if (keys > 0) {
+                if (keys > 0 && out.reader().seesDatabase(number)) {
                     out.parts("db" + number, Part.of("keys", keys), Part.of("expires", keyspace.expiring(db)),
                             Part.of("avg_ttl", expiry.averageTtlMs(db)), Part.of("subexpiry", keyspace.expiringHashes(db)));
                 }

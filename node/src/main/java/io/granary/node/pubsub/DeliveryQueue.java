@@ -1,5 +1,6 @@
 package io.granary.node.pubsub;
 
+import io.granary.node.acl.PushedKeys;
 import io.granary.node.client.ClientSession;
 import io.granary.slots.memory.SpinLock;
 import io.granary.slots.roster.TableMemory;
@@ -198,7 +199,12 @@ final class DeliveryQueue implements Runnable {
     private void send(MessageBatch batch, int from, int to, List<Subscriber> receivers, @Nullable Subscriber caller, boolean last) {
         ByteBuf resp2 = null;
         ByteBuf resp3 = null;
+        boolean mayNameKeys = mayNameKeys(batch, from, to);
         for (Subscriber subscriber : receivers) {
+            if (mayNameKeys && !subscriber.session().pushedKeys().isAll()) {
+                sendReadable(batch, from, to, subscriber, caller);
+                continue;
+            }
             ByteBuf text;
             if (subscriber.session().resp3()) {
                 resp3 = resp3 == null ? encode(subscriber, batch, from, to) : resp3;
@@ -207,20 +213,45 @@ final class DeliveryQueue implements Runnable {
                 resp2 = resp2 == null ? encode(subscriber, batch, from, to) : resp2;
                 text = resp2;
             }
-            if (subscriber == caller) {
-                caller.keep(text.retainedDuplicate());
-            } else {
-                write(subscriber.session(), text, last);
-                if (caller == null && subscriber.session().pushes().isLong()) {
-                    subscriber.session().pushes().flush();
-                }
-            }
+            push(text, subscriber, caller, last);
         }
         if (resp2 != null) {
             resp2.release();
         }
         if (resp3 != null) {
             resp3.release();
+        }
+    }
+
+    private static boolean mayNameKeys(MessageBatch batch, int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (NotifiedKey.isPossibleOn(batch.message(i).channel().bytes())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Sends the messages one by one, without the keyspace notifications about keys that the subscriber's user may not read. */
+    private void sendReadable(MessageBatch batch, int from, int to, Subscriber subscriber, @Nullable Subscriber caller) {
+        PushedKeys readable = subscriber.session().pushedKeys();
+        for (int i = from; i < to; i++) {
+            if (!NotifiedKey.isHidden(batch.message(i), readable)) {
+                ByteBuf text = encode(subscriber, batch, i, i + 1);
+                push(text, subscriber, caller, false);
+                text.release();
+            }
+        }
+    }
+
+    private void push(ByteBuf text, Subscriber subscriber, @Nullable Subscriber caller, boolean last) {
+        if (subscriber == caller) {
+            subscriber.keep(text.retainedDuplicate());
+        } else {
+            write(subscriber.session(), text, last);
+            if (caller == null && subscriber.session().pushes().isLong()) {
+                subscriber.session().pushes().flush();
+            }
         }
     }
 

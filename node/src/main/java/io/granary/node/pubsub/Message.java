@@ -3,6 +3,7 @@ package io.granary.node.pubsub;
 import io.granary.resp.Request;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.CompositeByteBuf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -100,6 +101,11 @@ public final class Message {
     /** The text with a line end behind it; the caller releases it. */
     ByteBuf shared() {
         return Objects.requireNonNull(shared).retainedDuplicate();
+    }
+
+    /** The text on the heap. A shared text is copied. */
+    byte[] text() {
+        return shared == null ? copied : ByteBufUtil.getBytes(shared, shared.readerIndex(), length());
     }
 
     /** The length of the text in bytes. */

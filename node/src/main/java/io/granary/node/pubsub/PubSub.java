@@ -6,7 +6,6 @@ import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
-import io.granary.slots.command.Glob;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.SpinLock;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -329,8 +329,8 @@ public final class PubSub {
         return subscribers;
     }
 
-    /** Visits the names that match a pattern and have subscribers, and returns their number. Null stands for all names. */
-    int forEachName(TopicKind kind, @Nullable Glob pattern, Consumer<byte[]> visitor) {
+    /** Visits the names that pass a test and have subscribers, and returns their number. */
+    int forEachName(TopicKind kind, Predicate<byte[]> wanted, Consumer<byte[]> visitor) {
         List<Name> names = new ArrayList<>();
         int visited = 0;
         int cursor = 0;
@@ -339,7 +339,7 @@ public final class PubSub {
             cursor = topics(kind).scan(cursor, names);
             lock.unlock();
             for (Name name : names) {
-                if (pattern == null || pattern.matches(name.bytes(), name.bytes().length)) {
+                if (wanted.test(name.bytes())) {
                     visitor.accept(name.bytes());
                     visited++;
                 }

@@ -4,14 +4,18 @@ import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.PUBSUB;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.node.acl.PushedKeys;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Reach;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** PUBSUB: which channels and patterns have subscribers on this node. */
 public final class PubSubReports {
@@ -70,7 +74,19 @@ public final class PubSubReports {
     }
 
     private void patterns(NodeCall call) {
-        call.reply().integer(channels.of(call.session()).count(TopicKind.PATTERN));
+        PubSub pubsub = channels.of(call.session());
+        NameFilter usable = call.usableChannels();
+        // A user may only subscribe to the very patterns of its rules.
+        call.reply().integer(usable.isAll() ? pubsub.count(TopicKind.PATTERN) : usable.patterns().stream().distinct()
+                .filter(pattern -> pubsub.subscribers(pubsub.topic(TopicKind.PATTERN, pattern.getBytes(StandardCharsets.ISO_8859_1))) > 0)
+                .count());
+    }
+
+    /** The channels that the caller may learn of. The name of a channel for keyspace notifications can contain a key. */
+    private static Predicate<byte[]> visible(NodeCall call) {
+        NameFilter usable = call.usableChannels();
+        PushedKeys readable = call.session().pushedKeys();
+        return name -> usable.matches(name) && !NotifiedKey.isHiddenChannel(name, readable);
     }
 
     private void names(NodeCall call, TopicKind kind) {
@@ -78,17 +94,19 @@ public final class PubSubReports {
             throw Errors.subcommandSyntax(call.request());
         }
         Glob pattern = call.argc() == 3 ? new Glob(call.request().toBytes(2), false) : null;
+        Predicate<byte[]> wanted = visible(call).and(name -> pattern == null || pattern.matches(name, name.length));
         long mark = call.reply().buffer().mark();
-        call.reply().arrayBefore(mark, channels.of(call.session()).forEachName(kind, pattern, call.reply()::bulk));
+        call.reply().arrayBefore(mark, channels.of(call.session()).forEachName(kind, wanted, call.reply()::bulk));
     }
 
     private void counts(NodeCall call, TopicKind kind) {
         PubSub pubsub = channels.of(call.session());
+        Predicate<byte[]> visible = visible(call);
         call.reply().array(2L * (call.argc() - 2));
         for (int i = 2; i < call.argc(); i++) {
             byte[] name = call.request().toBytes(i);
             call.reply().bulk(name);
-            call.reply().integer(pubsub.subscribers(pubsub.topic(kind, name)));
+            call.reply().integer(visible.test(name) ? pubsub.subscribers(pubsub.topic(kind, name)) : 0);
         }
     }
 }

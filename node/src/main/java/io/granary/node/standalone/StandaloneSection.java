@@ -56,6 +56,10 @@ public final class StandaloneSection implements InfoSection {
         return StandalonePorts.of(ports, server) != 0 || StandalonePorts.of(tlsPorts, server) != 0 || keys(server) > 0;
     }
 
+    private long keys(InfoWriter out, int server) {
+        return out.reader().seesOthers() ? keys(server) : 0;
+    }
+
     private long keys(int server) {
         return keyspace.clustered() ? keyspace.sizeOfServerForClients(StandaloneDatabases.firstOfServer(server)) : 0;
     }
@@ -70,7 +74,7 @@ public final class StandaloneSection implements InfoSection {
         out.field("standalone_port", StandalonePorts.of(ports, 0))
                 .field("standalone_tls_port", StandalonePorts.of(tlsPorts, 0))
                 .field("standalone_served", first.isServedHere())
-                .field("standalone_keys", keys(0))
+                .field("standalone_keys", keys(out, 0))
                 .field("standalone_clients", clients(0))
                 .field("standalone_joins", first.joins())
                 .field("standalone_joined_bytes", first.bytes());
@@ -79,7 +83,7 @@ public final class StandaloneSection implements InfoSection {
                 StandaloneEntrance entrance = entrances.get(server);
                 out.parts("standalone" + (server + 1), Part.of("port", StandalonePorts.of(ports, server)),
                         Part.of("tls_port", StandalonePorts.of(tlsPorts, server)), Part.of("served", entrance.isServedHere() ? 1 : 0),
-                        Part.of("keys", keys(server)), Part.of("clients", clients(server)), Part.of("joins", entrance.joins()),
+                        Part.of("keys", keys(out, server)), Part.of("clients", clients(server)), Part.of("joins", entrance.joins()),
                         Part.of("joined_bytes", entrance.bytes()));
             }
         }

@@ -86,9 +86,10 @@ final class Broadcasts {
     /**
      * Records that a key has changed. The lock of the key is held.
      *
+     * @param database the number of its database, as clients know it
      * @param author the client whose command has changed it, or null
      */
-    void changed(MemorySegment key, long offset, int length, @Nullable ClientSession author) {
+    void changed(int database, MemorySegment key, long offset, int length, @Nullable ClientSession author) {
         List<byte[]> matching = prefixes.matching(key, offset, length);
         Executor sender = author == null ? loop : author.channel().eventLoop();
         if (matching.isEmpty() || sender == null) {
@@ -97,7 +98,7 @@ final class Broadcasts {
         byte[] name = Invalidations.name(key, offset, length);
         synchronized (untold) {
             for (byte[] prefix : matching) {
-                untold.computeIfAbsent(prefix, _ -> new PrefixChanges()).add(name, author);
+                untold.computeIfAbsent(prefix, _ -> new PrefixChanges()).add(database, name, author);
             }
         }
         changes.incrementAndGet();

@@ -1,10 +1,12 @@
 package io.granary.node.tracking;
 
+import io.granary.node.acl.PushedKeys;
 import io.granary.node.client.ClientSession;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The changed keys of one prefix that its clients have not been told about yet. */
@@ -16,18 +18,34 @@ final class PrefixChanges {
     /** The approximate memory of a key on the heap, in bytes, beside its name. */
     private static final int KEY_BYTES = 80;
 
-    /** The changed keys. Each has the ID of the client that has changed it last, or 0. */
-    private final TreeMap<byte[], Long> changed = new TreeMap<>(Arrays::compareUnsigned);
+    /**
+     * The changes of one name.
+     *
+     * @param author the ID of the client that has changed it last, or 0
+     * @param elsewhere the changes in further databases
+     */
+    private record Change(long author, int database, @Nullable Change elsewhere) {
+
+        boolean isIn(IntPredicate databases) {
+            return databases.test(database) || (elsewhere != null && elsewhere.isIn(databases));
+        }
+    }
+
+    private final TreeMap<byte[], Change> changed = new TreeMap<>(Arrays::compareUnsigned);
     private long bytes;
     private boolean tooMany;
 
-    void add(byte[] key, @Nullable ClientSession author) {
+    void add(int database, byte[] key, @Nullable ClientSession author) {
         if (tooMany) {
             return;
         }
+        Change before = changed.get(key);
         // the expiry of a last field is followed by the removal of its key, which must not hide it
-        long by = author == null || Long.valueOf(0).equals(changed.get(key)) ? 0 : author.id();
-        if (changed.put(key, by) == null) {
+        long by = author == null || (before != null && before.author == 0) ? 0 : author.id();
+        if (before != null && before.isIn(known -> known == database)) {
+            changed.put(key, new Change(by, before.database, before.elsewhere));
+        } else {
+            changed.put(key, new Change(by, database, before));
             bytes += KEY_BYTES + (long) key.length;
             if (bytes > BYTES_MAX) {
                 changed.clear();
@@ -36,15 +54,19 @@ final class PrefixChanges {
         }
     }
 
-    /** Sends the changed keys to the clients. Clients with NOLOOP do not get their own changes. */
+    /** Sends the changed keys to the clients. A client gets only keys that it may read, and with NOLOOP not its own changes. */
     void tell(List<TrackedClient> clients) {
         List<byte[]> names = tooMany ? Invalidations.ALL : List.copyOf(changed.keySet());
         for (TrackedClient client : clients) {
-            client.tell(tooMany || !client.options().noLoop() ? names : notBy(client.session().id()));
+            PushedKeys readable = client.session().pushedKeys();
+            client.tell(tooMany || (readable.isAll() && !client.options().noLoop()) ? names : namesFor(client, readable));
         }
     }
 
-    private List<byte[]> notBy(long author) {
-        return changed.entrySet().stream().filter(change -> change.getValue() != author).map(Map.Entry::getKey).toList();
+    private List<byte[]> namesFor(TrackedClient client, PushedKeys readable) {
+        return changed.entrySet().stream()
+                .filter(change -> !client.options().noLoop() || change.getValue().author != client.session().id())
+                .filter(change -> change.getValue().isIn(database -> readable.contains(database, change.getKey())))
+                .map(Map.Entry::getKey).toList();
     }
 }

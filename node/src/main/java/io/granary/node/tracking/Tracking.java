@@ -202,7 +202,7 @@ public final class Tracking implements KeyEventListener {
             tell(readers, List.of(Invalidations.name(key, offset, length)), author(event));
         }
         if (broadcasts.size() > 0) {
-            broadcasts.changed(key, offset, length, author(event));
+            broadcasts.changed(keyspace.numbers().forClients(store.database()), key, offset, length, author(event));
         }
     }
 

@@ -4,6 +4,7 @@ import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.node.client.ClientSession;
 import io.granary.node.client.KeyTracking;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.resp.ReplyWriter;
@@ -52,6 +53,7 @@ public final class TrackingCommands {
         TrackedClient client = Tracking.of(call.session());
         if (call.is(2, "ON")) {
             options.check(client == null ? null : client.options());
+            requireOwnReceiver(call, options.redirect());
             tracking.begin(call.session(), options);
         } else if (!call.is(2, "OFF")) {
             throw Errors.SYNTAX;
@@ -59,6 +61,15 @@ public final class TrackingCommands {
             client.end();
         }
         call.reply().ok();
+    }
+
+    /** A tenant must not write messages into the connection of another user. A session that moves here has passed this check before. */
+    private void requireOwnReceiver(NodeCall call, long redirect) {
+        ClientSession receiver = redirect == 0 ? null : tracking.find(redirect);
+        if (receiver != null && !receiver.user().name().equals(call.session().user().name()) && !call.session().pushedKeys().isAll()
+                && !call.session().relocation().replaying()) {
+            throw call.deniedCommand("No permissions to redirect to the client of another user");
+        }
     }
 
     private static void caching(NodeCall call) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.command.Reach;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +91,7 @@ class DryRunDifferentialTest {
     @Test
     void theSameIsAllowed() {
         try (LiveServer one = Kind.REDIS.start(); Connection redis = one.connect();
-                LiveServer other = Kind.GRANARY.start(); Connection granary = other.connect()) {
+                TestNode other = TestNode.start(); Connection granary = other.connect()) {
             TreeSet<String> common = new TreeSet<>(names(redis, "COMMAND", "LIST"));
             common.retainAll(names(granary, "COMMAND", "LIST"));
             DIFFERENT.forEach(common::remove);
@@ -106,7 +108,13 @@ class DryRunDifferentialTest {
                 }
                 List<String> setUser = List.of("ACL", "SETUSER", "u");
                 assertThat(ask(granary, setUser, rules)).isEqualTo(ask(redis, setUser, rules)).isEqualTo("OK");
+                boolean ownsAllKeys = rules.contains("allkeys") && rules.stream().noneMatch(rule -> rule.startsWith("("));
                 for (int i = 0; i < commands.size(); i++) {
+                    // Unlike Redis, Granary does not let a category grant the other commands to a user with key patterns.
+                    Reach reach = other.node().table().find(commands.get(i)).reach();
+                    if (!ownsAllKeys && reach != Reach.REQUEST && reach != Reach.FILTERED) {
+                        continue;
+                    }
                     List<String> request = request(commands.get(i), arities.get(i), random);
                     List<String> dryRun = List.of("ACL", "DRYRUN", "u");
                     assertThat(ask(granary, dryRun, request)).as("seed %d: %s with %s", seed, request, rules)

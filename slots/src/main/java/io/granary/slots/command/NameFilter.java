@@ -1,8 +1,10 @@
 package io.granary.slots.command;
 
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** The names of keys or channels that match at least one of a user's patterns. It is immutable, so any thread may use it. */
 public final class NameFilter {
@@ -48,6 +50,13 @@ public final class NameFilter {
             }
         }
         return false;
+    }
+
+    /** Whether every name with a prefix matches. The characters of the prefix are its bytes. */
+    public boolean matchesAllWith(String prefix) {
+        byte[] bytes = prefix.getBytes(StandardCharsets.ISO_8859_1);
+        return isAll() || IntStream.range(0, globs.size()).anyMatch(
+                i -> patterns.get(i).endsWith("*") && !patterns.get(i).endsWith("\\*") && globs.get(i).matches(bytes, bytes.length));
     }
 
     /** As the other methods, for a name outside of the heap. */

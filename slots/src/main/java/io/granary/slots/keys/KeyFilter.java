@@ -3,7 +3,7 @@ package io.granary.slots.keys;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Glob;
-import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
@@ -14,10 +14,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The filter of SCAN, KEYS and similar commands. It visits keys, and replies those that match. */
+/** The filter of SCAN, KEYS and similar commands. It visits keys, and replies those that match and that the user may read. */
 final class KeyFilter implements StoreVisitor {
 
     private static final int ANY_TYPE = -1;
@@ -39,6 +38,8 @@ final class KeyFilter implements StoreVisitor {
     private record Expired(SlotStore store, byte[] key, long hash) {}
 
     private final SlotCall call;
+    private final StoreVisitor accepted;
+    private final NameFilter readable;
     private final List<Expired> expired = new ArrayList<>();
     private @Nullable Glob pattern;
     private int type = ANY_TYPE;
@@ -46,12 +47,16 @@ final class KeyFilter implements StoreVisitor {
     private boolean onlyBlessed;
     private byte[] key = new byte[256];
     private long replied;
-    private @Nullable RandomGenerator choice;
-    private long found;
-    private byte @Nullable [] chosen;
 
     KeyFilter(SlotCall call) {
+        this(call, (store, record) -> call.reply().bulk(store.memory(), store.keyOffset(record), store.keyLength(record)));
+    }
+
+    /** Creates a filter that passes the matching keys on, instead of replying them. */
+    KeyFilter(SlotCall call, StoreVisitor accepted) {
         this.call = call;
+        this.accepted = accepted;
+        readable = call.readableKeys();
     }
 
     /** Accepts only keys that match the pattern in an argument. */
@@ -78,18 +83,9 @@ final class KeyFilter implements StoreVisitor {
         onlyBlessed = true;
     }
 
-    /** Chooses one of all accepted keys, each with the same probability, instead of replying them. */
-    void onlyOne(RandomGenerator random) {
-        choice = random;
-    }
-
-    /** Replies the chosen key, or null if there was none. */
-    void replyChosen() {
-        if (chosen == null) {
-            call.reply().nullBulk();
-        } else {
-            call.reply().bulk(chosen);
-        }
+    /** Whether the user may not read some keys. */
+    boolean hidesKeys() {
+        return !readable.isAll();
     }
 
     /** Whether there is a type with the name that {@link #type} was given. */
@@ -120,19 +116,9 @@ final class KeyFilter implements StoreVisitor {
         }
         if ((type == ANY_TYPE || store.type(record) == type) && (!onlyBlessed || store.notes().isBlessed(record))
                 && !isHidden(store, record)) {
-            if (choice != null) {
-                found++;
-                chosen = choice.nextLong(found) == 0 ? copyOfKey(store, record) : chosen;
-                return;
-            }
-            call.reply().bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
+            accepted.visit(store, record);
             replied++;
         }
-    }
-
-    private static byte[] copyOfKey(SlotStore store, long record) {
-        HeapRoom.requireIfLong(store.keyLength(record));
-        return store.key(record);
     }
 
     private static boolean isHidden(SlotStore store, long record) {
@@ -140,7 +126,7 @@ final class KeyFilter implements StoreVisitor {
     }
 
     private boolean matches(SlotStore store, long record) {
-        if (pattern == null) {
+        if (pattern == null && readable.isAll()) {
             return true;
         }
         int length = Math.min(store.keyLength(record), COMPARED_BYTES_MAX);
@@ -148,7 +134,7 @@ final class KeyFilter implements StoreVisitor {
             key = new byte[Math.max(length, key.length * 2)];
         }
         MemorySegment.copy(store.memory(), ValueLayout.JAVA_BYTE, store.keyOffset(record), key, 0, length);
-        return pattern.matches(key, length);
+        return readable.matches(key, length) && (pattern == null || pattern.matches(key, length));
     }
 
     /** Removes the expired keys that the walk has found. Returns whether any could be removed. */

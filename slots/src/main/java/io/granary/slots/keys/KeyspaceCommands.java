@@ -12,6 +12,7 @@ import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Progress;
 import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.CursorMark;
@@ -90,7 +91,9 @@ public final class KeyspaceCommands {
     private KeyspaceCommands() {}
 
     private static void dbsize(SlotCall call) {
-        call.reply().integer(call.keyspace().sizeForClients(call.database()));
+        Progress earlier = call.progress();
+        call.reply().integer(call.countedKeys().isAll() ? call.keyspace().sizeForClients(call.database())
+                : KeyCensus.take(call, earlier, false).count());
     }
 
     /**
@@ -188,9 +191,10 @@ public final class KeyspaceCommands {
     }
 
     private static void randomkey(SlotCall call) {
+        Progress earlier = call.progress();
         KeyFilter filter = new KeyFilter(call);
         int tries = 0;
-        while (tries < RANDOM_TRIES) {
+        while (earlier == null && tries < RANDOM_TRIES) {
             if (!call.keyspace().randomKeys().visit(call.database(), call.random(), filter)) {
                 break;
             }
@@ -202,25 +206,14 @@ public final class KeyspaceCommands {
             }
         }
         long keys = call.keyspace().sizeForClients(call.database());
-        if (keys > 0 && keys < call.keyspace().size(call.database()) - keys) {
-            randomAmongReserved(call);
-        } else {
+        // Most keys may belong to other users. Or they are reserved, while the cluster follows another server and has few keys.
+        boolean mostAreHidden = filter.hidesKeys() || keys < call.keyspace().size(call.database()) - keys;
+        byte[] chosen = keys > 0 && mostAreHidden ? KeyCensus.take(call, earlier, true).chosen() : null;
+        if (chosen == null) {
             call.reply().nullBulk();
+        } else {
+            call.reply().bulk(chosen);
         }
-    }
-
-    /**
-     * Finds a random key if most others are reserved, which programs must not find. This is so while the cluster follows another server and
-     * has few keys.
-     */
-    private static void randomAmongReserved(SlotCall call) {
-        KeyFilter filter = new KeyFilter(call);
-        filter.onlyOne(call.random());
-        long cursor = 0;
-        do {
-            cursor = call.keyspace().scan(call.database(), cursor, STEP, -1, filter);
-        } while (cursor != 0);
-        filter.replyChosen();
     }
 
     private static void swapdb(SlotCall call) {

@@ -113,7 +113,8 @@ public final class KeySources implements NodeFeature, SourcedKeys {
     @Override
     public List<InfoSection> sections() {
         return List.of(new Section("Sources", any() ? Shown.BY_DEFAULT : Shown.BY_NAME,
-                out -> all().forEach(source -> out.parts("source_" + source.definition().name(), source.figures()))));
+                out -> all().stream().filter(_ -> out.reader().seesOthers())
+                        .forEach(source -> out.parts("source_" + source.definition().name(), source.figures()))));
     }
 
     /** Opens the sources. */
