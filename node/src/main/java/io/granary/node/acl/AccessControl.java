@@ -34,9 +34,9 @@ public final class AccessControl {
         this.log = log;
         AclLog denials = new AclLog(configuration.number("acllog-max-len")::value);
         users = new Users(table, () -> configuration.choice("acl-pubsub-default").is("allchannels"), denials);
-        Path path = configuration.path("aclfile");
-        file = path == null ? null : new AclFile(users, new FileDisk(), path, configuration.text("aclfile").raw());
         password = configuration.text("requirepass");
+        Path path = configuration.path("aclfile");
+        file = path == null ? null : new AclFile(users, new FileDisk(), path, configuration.text("aclfile").raw(), password::raw);
         password.onChange(() -> users.requirePassword(password.raw()));
         TextSetting previous = configuration.text("previous-password");
         users.previousPassword(previous.raw());
@@ -57,8 +57,8 @@ public final class AccessControl {
     }
 
     /**
-     * Creates the users that the configuration names. Its {@code user} lines, or the lines of the ACL file, take precedence
-     * over {@code requirepass}.
+     * Creates the users that the configuration names. A line for the default user, there or in the ACL file, takes
+     * precedence over {@code requirepass}.
      */
     public void start() throws StartFailure {
         users.requirePassword(password.raw());

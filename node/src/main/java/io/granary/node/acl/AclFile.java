@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The file of {@code aclfile}: lines {@code user name rules} and {@code role name rules} in any order, without quotes. */
@@ -25,15 +26,20 @@ public final class AclFile {
     private final Disk disk;
     private final Path file;
     private final String name;
+    private final Supplier<String> password;
     private volatile List<String> saved = List.of();
     private volatile Consumer<List<List<String>>> listener = _ -> { };
 
-    /** @param name the file as errors name it */
-    public AclFile(Users users, Disk disk, Path file, String name) {
+    /**
+     * @param name     the file as errors name it
+     * @param password {@code requirepass}, which applies while the file has no line for the default user
+     */
+    public AclFile(Users users, Disk disk, Path file, String name, Supplier<String> password) {
         this.users = users;
         this.disk = disk;
         this.file = file;
         this.name = name;
+        this.password = password;
     }
 
     /** Sets what gets the lines of users and roles, as words, after each load and save. */
@@ -72,7 +78,7 @@ public final class AclFile {
             return reader.errors.append("WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
                     .toString();
         }
-        users.replaceAll(reader.loaded, reader.roles);
+        users.replaceAll(reader.loaded, reader.roles, password.get());
         users.notePasswords(reader.applied);
         saved = users.lines();
         listener.accept(lines.stream().filter(words -> List.of(User.KEYWORD, Role.KEYWORD).contains(words.getFirst())).toList());

@@ -319,13 +319,13 @@ public final class Users {
 
     /**
      * Replaces all users and roles. Those that are missing in the new sets are deleted. If the default user is missing, it gets full
-     * rights.
+     * rights and this password, which is empty for none.
      */
-    synchronized void replaceAll(Map<String, UserRules> loaded, Map<String, Role> loadedRoles) {
+    synchronized void replaceAll(Map<String, UserRules> loaded, Map<String, Role> loadedRoles, String password) {
         roles.clear();
         roles.putAll(loadedRoles);
         List.copyOf(byName.keySet()).stream().filter(name -> !loaded.containsKey(name)).forEach(this::delete);
-        change(defaultUser, loaded.getOrDefault(DEFAULT, fullRights()));
+        change(defaultUser, loaded.getOrDefault(DEFAULT, withPassword(fullRights(), password)));
         loaded.forEach(this::put);
     }
 }

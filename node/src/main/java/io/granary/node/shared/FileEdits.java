@@ -355,7 +355,7 @@ final class FileEdits implements Origins.Listener {
             state.record(kind, timesMs.keySet(), change -> Objects.requireNonNull(timesMs.get(change)));
         }
         if (password != null && now.find(SharedKind.USER, Users.DEFAULT) == null) {
-            recordPassword(users, password, aclFile != null);
+            recordPassword(users, password);
         }
     }
 
@@ -368,7 +368,7 @@ final class FileEdits implements Origins.Listener {
     }
 
     /** Gives the shared default user the edited {@code requirepass}, as CONFIG SET does. The files have no line for this user. */
-    private void recordPassword(Users users, Edit edit, boolean hasAclFile) {
+    private void recordPassword(Users users, Edit edit) {
         SharedEntry entry = state.document().find(SharedKind.USER, Users.DEFAULT);
         if (entry == null || entry.isDeleted() || !edit.content.equals(List.of(value(edit.name)))) {
             return;
@@ -379,13 +379,10 @@ final class FileEdits implements Origins.Listener {
             // the user keeps the rules of the files, and SharedUsers reports the refusal
             return;
         }
-        // beside an ACL file, requirepass gives no password to a user without one
-        if (!hasAclFile || !users.openToAll()) {
-            users.requirePassword(edit.content.getFirst());
-            Edit ofUser = new Edit(SharedKind.USER, Users.DEFAULT, users.defaultUser().rules().parts(), edit.timeMs);
-            if (differs(ofUser)) {
-                record(ofUser);
-            }
+        users.requirePassword(edit.content.getFirst());
+        Edit ofUser = new Edit(SharedKind.USER, Users.DEFAULT, users.defaultUser().rules().parts(), edit.timeMs);
+        if (differs(ofUser)) {
+            record(ofUser);
         }
     }
 }

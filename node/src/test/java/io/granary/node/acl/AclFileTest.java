@@ -118,4 +118,21 @@ class AclFileTest {
         assertThatThrownBy(() -> Kind.GRANARY.start("--aclfile", file.toString(), "--user", "bob", "on"))
                 .hasMessageContaining("either an ACL file or");
     }
+
+    @Test
+    void requirepassHoldsIfTheFileHasNoDefaultUser() throws IOException {
+        write("user ann on >ann");
+        try (TestNode node = TestNode.startExpiring("--aclfile", file.toString(), "--requirepass", "first");
+                Connection client = Connection.raw(node)) {
+            assertThat(client.cli("GET", "a")).contains("NOAUTH");
+            assertThat(client.cli("AUTH", "first")).isEqualTo("OK");
+            client.configure("requirepass", "second");
+            assertThat(client.cli("ACL", "LOAD")).isEqualTo("OK");
+            try (Connection other = Connection.raw(node)) {
+                assertThat(other.cli("GET", "a")).contains("NOAUTH");
+                assertThat(other.cli("AUTH", "first")).contains("WRONGPASS");
+                assertThat(other.cli("AUTH", "second")).isEqualTo("OK");
+            }
+        }
+    }
 }
