@@ -348,7 +348,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     @Override
     public void erred(String command, String error) {
         if (errors++ == 0) {
-            log.warning("The command '" + command + "' of the append only file was answered with an error: " + error);
+            log.warning("The command '" + command + "' of the append only file was answered with an error: " + log.userData(error));
         }
     }
 

@@ -364,7 +364,7 @@ public final class ClientRegistry {
     /** Notes that this node had to answer a replica with an error. */
     void replicaErred(ClientSession session, String error) {
         replicaErrors.increment();
-        log.warning("== CRITICAL == This master is sending an error to its replica: '" + error
+        log.warning("== CRITICAL == This master is sending an error to its replica: '" + log.userData(error)
                 + "' after processing the command '" + lastCommand(session) + "'");
     }
 
@@ -394,7 +394,7 @@ public final class ClientRegistry {
 
     /** Logs that a client has sent bytes which are not a valid request. */
     public void protocolError(ClientSession session, String text) {
-        log.verbose(text + " from client: " + ClientText.of(session));
+        log.verbose(log.userData(text) + " from client: " + ClientText.of(session));
     }
 
     /**

@@ -59,7 +59,7 @@ record DebugListpack(NodeLog log) {
             String text = new String(bytes, 0, Math.min(bytes.length, SHOWN_BYTES_MAX), StandardCharsets.ISO_8859_1)
                     .replaceAll("[^ -~]", "?");
             log.notice("listpack: index " + index++ + ", offset " + (at - listpack) + ", "
-                    + (Listpack.isInteger(memory, at) ? "integer " : "string ") + text
+                    + (Listpack.isInteger(memory, at) ? "integer " : "string ") + log.userData(text)
                     + (bytes.length > SHOWN_BYTES_MAX ? "..." : ""));
         }
     }

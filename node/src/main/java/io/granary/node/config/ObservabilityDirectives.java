@@ -23,7 +23,8 @@ final class ObservabilityDirectives {
             text("syslog-ident", "redis", "The syslog identity.").fixed().effective(),
             choice("syslog-facility", "local0", "The syslog facility.",
                     "user", "local0", "local1", "local2", "local3", "local4", "local5", "local6", "local7").fixed().effective(),
-            flag("hide-user-data-from-log", false, "Omits keys and values from logs and crash reports."),
+            flag("hide-user-data-from-log", false, "Omits keys, values and error replies from the log and from crash reports. "
+                    + "It does not change what scripts log.").effective(),
             number("slowlog-log-slower-than", -1, Long.MAX_VALUE, 10000,
                     "The slow log threshold in microseconds; -1 disables the log. Unless it is 0, the first 100 calls of INFO and similar "
                             + "commands are not logged, because they are not JIT-compiled "

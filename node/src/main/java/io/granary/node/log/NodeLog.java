@@ -1,5 +1,6 @@
 package io.granary.node.log;
 
+import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.Configuration;
@@ -7,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.TimeZone;
+import org.jspecify.annotations.Nullable;
 
 /** The log of one node. Neither another node of the JVM nor the program around it shares its level, its form or its file. */
 public final class NodeLog {
@@ -14,12 +16,14 @@ public final class NodeLog {
     private final LineFormat format;
     private final LogOutput output;
     private final boolean file;
+    private final @Nullable BooleanSetting hidesUserData;
 
-    private NodeLog(LogSink sink, LineFormat format, LogOutput output, boolean file) {
+    private NodeLog(LogSink sink, LineFormat format, LogOutput output, boolean file, @Nullable BooleanSetting hidesUserData) {
         this.sink = sink;
         this.format = format;
         this.output = output;
         this.file = file;
+        this.hidesUserData = hidesUserData;
     }
 
     /**
@@ -34,7 +38,8 @@ public final class NodeLog {
         LogOutput output = path == null ? LogOutput.to(standardOutput) : LogOutput.to(path);
         ChoiceSetting threshold = configuration.choice("loglevel");
         LineFormat format = json ? new JsonLine(pid) : new RedisLine(pid, TimeZone.getDefault());
-        NodeLog log = new NodeLog(new LogbackSink(format, output, threshold.value()), format, output, path != null);
+        NodeLog log = new NodeLog(new LogbackSink(format, output, threshold.value()), format, output, path != null,
+                configuration.flag("hide-user-data-from-log"));
         threshold.onChange(log.new Threshold(threshold));
         return log;
     }
@@ -67,12 +72,12 @@ public final class NodeLog {
     }
 
     private static NodeLog withoutOutput(LogSink sink) {
-        return new NodeLog(sink, new JsonLine(0), LogOutput.to(OutputStream.nullOutputStream()), false);
+        return new NodeLog(sink, new JsonLine(0), LogOutput.to(OutputStream.nullOutputStream()), false, null);
     }
 
     /** A log that also writes to the syslog. Only for a node that has its process to itself. */
     public NodeLog withSyslog(String ident, String facility) {
-        return new NodeLog(new SyslogSink(sink, ident, facility), format, output, file);
+        return new NodeLog(new SyslogSink(sink, ident, facility), format, output, file, hidesUserData);
     }
 
     /** Whether lines go to a file and not to the standard output. */
@@ -87,27 +92,47 @@ public final class NodeLog {
 
     /** Many details for developers. */
     public void debug(String message) {
-        sink.write(LogLevel.DEBUG, message, null);
+        write(LogLevel.DEBUG, message);
     }
 
     /** Rarely useful information, with far fewer lines than debug: clients that connect and disconnect. */
     public void verbose(String message) {
-        sink.write(LogLevel.VERBOSE, message, null);
+        write(LogLevel.VERBOSE, message);
     }
 
     /** What an operator wants to know in production. */
     public void notice(String message) {
-        sink.write(LogLevel.NOTICE, message, null);
+        write(LogLevel.NOTICE, message);
     }
 
     /** An event on which an operator should act. */
     public void warning(String message) {
-        sink.write(LogLevel.WARNING, message, null);
+        write(LogLevel.WARNING, message);
     }
 
     /** Logs a defect of this program, or an unexpected failure. */
-    public void warning(String message, Throwable cause) {
-        sink.write(LogLevel.WARNING, message, cause);
+    public void warning(String message, @Nullable Throwable cause) {
+        sink.write(LogLevel.WARNING, shown(message), cause != null && hides() ? UserData.withoutMessages(cause) : cause);
+    }
+
+    /**
+     * Returns a part of a message that may contain keys or values, such as an error reply, or a placeholder if user data is hidden. A key
+     * in quotes after the word "key" needs no call.
+     */
+    public String userData(String text) {
+        return hides() ? UserData.REDACTED : text;
+    }
+
+    private boolean hides() {
+        return hidesUserData != null && hidesUserData.value();
+    }
+
+    private String shown(String message) {
+        return hides() ? UserData.withoutKeys(message) : message;
+    }
+
+    private void write(LogLevel level, String message) {
+        sink.write(level, shown(message), null);
     }
 
     /** Logs a message about a signal. redis-server writes such lines in another format. */

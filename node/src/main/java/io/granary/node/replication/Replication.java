@@ -674,7 +674,7 @@ public final class Replication implements AutoCloseable {
 
     void erred(String command, String error) {
         streamErrors.increment();
-        log.warning("== CRITICAL == This replica is sending an error to its master: '" + error
+        log.warning("== CRITICAL == This replica is sending an error to its master: '" + log.userData(error)
                 + "' after processing the command '" + command + "'");
     }
 }

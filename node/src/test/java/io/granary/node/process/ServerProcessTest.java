@@ -160,7 +160,7 @@ class ServerProcessTest {
 
     @Test
     void whatHasNoEffectIsSaid() {
-        run(this::stopping, "--hide-user-data-from-log", "yes");
-        assertThat(out.toString(StandardCharsets.UTF_8)).contains("# Accepted, but without effect: hide-user-data-from-log\n");
+        run(this::stopping, "--crash-log-enabled", "no");
+        assertThat(out.toString(StandardCharsets.UTF_8)).contains("# Accepted, but without effect: crash-log-enabled\n");
     }
 }

@@ -80,7 +80,7 @@ final class KeySource {
     void failed(SourceException failure, long nowMs) {
         String reason = String.valueOf(failure.getMessage());
         if (breaker.failed(reason, failure.isUnreachable(), nowMs)) {
-            log.warning("The source " + definition.name() + " does not work: " + reason);
+            log.warning("The source " + definition.name() + " does not work: " + log.userData(reason));
         }
     }
 
@@ -124,7 +124,7 @@ final class KeySource {
         postponement = reason;
         if (nowMs >= quietUntilMs) {
             quietUntilMs = nowMs + QUIET_MS;
-            log.warning("The source " + definition.name() + " does not take a change, which is repeated: " + reason);
+            log.warning("The source " + definition.name() + " does not take a change, which is repeated: " + log.userData(reason));
         }
     }
 

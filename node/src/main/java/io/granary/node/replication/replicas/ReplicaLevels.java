@@ -68,7 +68,7 @@ final class ReplicaLevels {
     void failedAt(TooNewValueException value) {
         unsupportedValue = value;
         log.warning("Replicas with a feature level below " + value.level().number() + " are refused: they do not know the value of '"
-                + printable(value.key()) + "' in database " + keyspace.numbers().forClients(value.database())
+                + log.userData(printable(value.key())) + "' in database " + keyspace.numbers().forClients(value.database())
                 + ". Upgrade them, or delete the key");
     }
 

@@ -160,7 +160,7 @@ final class CopySteps {
         problem = reason;
         if (!reason.equals(logged)) {
             logged = reason;
-            services.log().notice("The changes of the followed server wait: " + reason);
+            services.log().notice("The changes of the followed server wait: " + services.log().userData(reason));
         }
         Thread.sleep(afterMs);
         backoffMs = Math.min(RETRY_MS_MAX, 2 * backoffMs);

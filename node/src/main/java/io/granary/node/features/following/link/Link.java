@@ -258,7 +258,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
             }
             throw refused;
         } catch (CopyFailure failure) {
-            services.log().warning("The copy of " + name() + " has to begin again: " + failure.reason());
+            services.log().warning("The copy of " + name() + " has to begin again: " + services.log().userData(failure.reason()));
             copy.fail(failure.reason());
             boolean lasted = copy.number() < FollowPlan.copyNumberAt(services.clock().unixMs() - 2 * NEW_COPY_MS_MAX);
             newCopyMs = lasted ? NEW_COPY_MS : Math.min(NEW_COPY_MS_MAX, 2 * newCopyMs);
