@@ -42,6 +42,7 @@ import io.granary.node.replication.replicas.ForgottenReplicas;
 import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.RoleCommands;
+import io.granary.node.shared.PasswordAccess;
 import io.granary.node.tracking.TrackingCommands;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
@@ -112,7 +113,8 @@ final class NodeCommands {
     private void addServer(List<List<? extends Command<? super NodeCall>>> families) {
         Configuration configuration = base.configuration();
         families.add(new ConfigCommands(
-                configuration, () -> observability.get().reset(), this::changeSettings, base.condition()::awaitsData).table());
+                configuration, () -> observability.get().reset(), this::changeSettings, base.condition()::awaitsData,
+                call -> PasswordAccess.isGranted((NodeCall) call)).table());
         families.add(new SearchConfigCommands(configuration, this::changeSettings, this::mayChangeSettings).table());
         families.add(new ServerCommands(client -> observability.get().info(client), base.shutdown(), clients.busyScripts()).table());
         families.add(new ProblemCommands(() -> observability.get().problems()).table());

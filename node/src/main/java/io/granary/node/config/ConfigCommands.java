@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** CONFIG and its subcommands. */
@@ -38,6 +39,7 @@ public final class ConfigCommands {
     private final Runnable resetStatistics;
     private final Change change;
     private final BooleanSupplier loading;
+    private final Predicate<SlotCall> seesPasswords;
 
     /** Changes settings for a client. */
     @FunctionalInterface
@@ -58,13 +60,16 @@ public final class ConfigCommands {
      * @param resetStatistics what CONFIG RESETSTAT does
      * @param change          what CONFIG SET does
      * @param loading         whether data are being loaded, in the place of others or beside them
+     * @param seesPasswords   whether CONFIG GET returns passwords to a caller
      */
     public ConfigCommands(
-            Configuration configuration, Runnable resetStatistics, Change change, BooleanSupplier loading) {
+            Configuration configuration, Runnable resetStatistics, Change change, BooleanSupplier loading,
+            Predicate<SlotCall> seesPasswords) {
         this.configuration = configuration;
         this.resetStatistics = resetStatistics;
         this.change = change;
         this.loading = loading;
+        this.seesPasswords = seesPasswords;
     }
 
     public List<Command<SlotCall>> table() {
@@ -101,6 +106,9 @@ public final class ConfigCommands {
 
     private void get(SlotCall call) {
         Map<String, String> found = configuration.matching(Arguments.texts(call.request(), 2));
+        if (!seesPasswords.test(call)) {
+            found.keySet().removeIf(Directive::isPassword);
+        }
         int server = call.keyspace().numbers().standaloneServer(call.database());
         if (server >= 0) {
             // the standalone server inside the cluster has other values than its node

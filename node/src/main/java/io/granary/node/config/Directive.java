@@ -46,6 +46,11 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
         return SECRET.contains(Latin1.lower(name));
     }
 
+    /** Whether the directive with this name, in any case, has a password or another secret. The name of a user is none. */
+    public static boolean isPassword(String name) {
+        return isSecret(name) && !Latin1.lower(name).endsWith("user");
+    }
+
     static Directive of(String name, ValueSyntax syntax, String initial, String summary) {
         return new Directive(name, null, syntax, initial, 0, summary);
     }

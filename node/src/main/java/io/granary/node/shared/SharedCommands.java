@@ -71,7 +71,7 @@ final class SharedCommands {
             throw Errors.err("This node shares nothing: cluster-shared is empty");
         }
         lookAround.run();
-        call.reply().bulk(DocumentText.of(sharing.document()));
+        call.reply().bulk(DocumentText.of(PasswordAccess.readable(sharing.document(), call)));
     }
 
     private void exchange(NodeCall call) {

@@ -29,7 +29,8 @@ class ConfigCommandsTest {
     private final Configuration configuration = Configuration.initial();
     private final AtomicInteger resets = new AtomicInteger();
     private final CommandTable<SlotCall> table = new CommandTable<>(List.of(
-            new ConfigCommands(configuration, resets::incrementAndGet, (_, words) -> configuration.set(words, false), () -> false).table()));
+            new ConfigCommands(configuration, resets::incrementAndGet, (_, words) -> configuration.set(words, false), () -> false,
+                    _ -> true).table()));
 
     private static Request request(String... words) {
         byte[] bytes = String.join("", words).getBytes(StandardCharsets.ISO_8859_1);

@@ -22,15 +22,16 @@ final class ConfigurationReference {
             Granary accepts every directive of redis.conf (Redis 8.0) and valkey.conf (Valkey 9.1). Those in the [last
             section](#without-effect) can be set and read but have no effect, which the node logs at startup. The *CONFIG SET*
             column shows whether a value can be changed at runtime; `dir` and `dbfilename` also require `enable-protected-configs`.
-            `CONFIG GET` returns hidden directives only when asked for their full name.
+            `CONFIG GET` returns hidden directives only when asked for their full name, and passwords only to users who may run
+            `CONFIG SET`.
 
             `CONFIG REWRITE` saves only the values that were changed at runtime, and leaves all other lines untouched. Several nodes
             can therefore share a file and take their own values, such as `port` and `dir`, as arguments.
 
             `source` defines a backing store for [read-through and write-behind](../features/read-through-write-behind.md).
             `rename-command` renames a command, or disables it with `""`. `user name rule ...` declares a user with `ACL SETUSER`
-            rules, and `role name rule ...` a role. Declare them either this way or in the `aclfile`, but not both; either
-            takes precedence over `requirepass`. The `sentinel` directive is rejected.
+            rules, and `role name rule ...` a role. Declare them either this way or in the `aclfile`, but not both. A line
+            for the default user takes precedence over `requirepass`. The `sentinel` directive is rejected.
 
             JSON, search, time series, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are
             those for Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,
