@@ -3,14 +3,21 @@ package io.granary.node.tls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /** The authorities whose certificates are trusted. */
@@ -34,6 +41,20 @@ final class Authorities {
             return new WholeChainTrust(authorities);
         } catch (IOException | CertificateException e) {
             throw new TlsFailure("Failed to configure CA certificate(s) file/directory: " + Credentials.reason(e));
+        }
+    }
+
+    /** Whether an authority of Java's trust store has issued one of these certificates, or is one of them. */
+    static boolean anyIsPublic(Collection<X509Certificate> certificates) {
+        try {
+            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init((KeyStore) null);
+            Set<X500Principal> known = Stream.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers())
+                    .map(X509Certificate::getSubjectX500Principal).collect(Collectors.toSet());
+            return certificates.stream().map(X509Certificate::getIssuerX500Principal).anyMatch(known::contains);
+        } catch (GeneralSecurityException _) {
+            // without a trust store, no authority is known to be dedicated
+            return true;
         }
     }
 

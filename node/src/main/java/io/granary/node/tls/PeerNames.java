@@ -20,7 +20,7 @@ record PeerNames(List<String> expected) {
     static final PeerNames ANY = new PeerNames(List.of());
 
     /** The type of a DNS name among the alternative names (RFC 5280). */
-    private static final Integer DNS_NAME = 2;
+    static final Integer DNS_NAME = 2;
     private static final Pattern WILDCARD = Pattern.compile("\\*(\\.[a-z0-9-]+){2,}");
     private static final Pattern FIRST_LABEL = Pattern.compile("^[a-z0-9-]+");
 
@@ -29,16 +29,21 @@ record PeerNames(List<String> expected) {
     }
 
     void check(X509Certificate certificate) throws CertificateException {
-        if (!expected.isEmpty() && namesIn(certificate).stream().noneMatch(this::match)) {
+        if (!expected.isEmpty() && !areIn(certificate)) {
             throw new CertificateException("the certificate has no name of tls-expected-peer-name");
         }
     }
 
-    private static List<String> namesIn(X509Certificate certificate) throws CertificateException {
+    /** Whether a certificate has one of the names. */
+    boolean areIn(X509Certificate certificate) throws CertificateException {
+        List<String> names = alternativeNames(certificate, DNS_NAME);
+        return (names.isEmpty() ? CommonName.all(certificate.getSubjectX500Principal()) : names).stream().anyMatch(this::match);
+    }
+
+    static List<String> alternativeNames(X509Certificate certificate, Integer type) throws CertificateException {
         Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
-        List<String> names = alternatives == null ? List.of()
-                : alternatives.stream().filter(name -> DNS_NAME.equals(name.getFirst())).map(name -> String.valueOf(name.get(1))).toList();
-        return names.isEmpty() ? CommonName.all(certificate.getSubjectX500Principal()) : names;
+        return alternatives == null ? List.of()
+                : alternatives.stream().filter(name -> type.equals(name.getFirst())).map(name -> String.valueOf(name.get(1))).toList();
     }
 
     /** Whether a name in a certificate is an expected one. */

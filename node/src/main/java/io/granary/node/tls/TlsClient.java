@@ -1,32 +1,41 @@
 package io.granary.node.tls;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Collection;
 import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encrypts the connections of a client program. Like redis-cli, it checks who has signed the certificate of a node, but not the
- * host name in it.
- */
+/** Encrypts the connections of a client program. It checks who has signed the certificate of a node, and its {@link ServerIdentity}. */
 public final class TlsClient {
 
     private final SSLContext context;
-    private final @Nullable String serverName;
+    private final Options options;
+    private final @Nullable X509Certificate ownCertificate;
+    private final ServerIdentity identity;
 
-    private TlsClient(SSLContext context, @Nullable String serverName) {
-        this.context = context;
-        this.serverName = serverName;
+    private TlsClient(Options options) throws TlsFailure, GeneralSecurityException {
+        this.options = options;
+        Credentials credentials = options.certificate() == null || options.key() == null ? null
+                : Credentials.read(options.certificate(), options.key(), "");
+        ownCertificate = credentials == null ? null : credentials.chain()[0];
+        TrustManager trusted = trusted(options);
+        context = TlsContext.context(credentials, trusted);
+        identity = new ServerIdentity(options.typed(), options.serverName(),
+                () -> !(trusted instanceof WholeChainTrust bundle) || Authorities.anyIsPublic(bundle.certificates()));
     }
 
     /**
@@ -36,17 +45,16 @@ public final class TlsClient {
      * @param certificate shown to nodes that want one, with its key; null for none
      * @param serverName what a node is asked for that has certificates for several names; null for its address
      * @param trustsAll whether any certificate of a node will do
+     * @param typed the unresolved addresses that the user has typed; other threads may add to them
      */
     public record Options(
             @Nullable Path authorities, @Nullable Path authorityFolder, @Nullable Path certificate, @Nullable Path key,
-            @Nullable String serverName, boolean trustsAll) {}
+            @Nullable String serverName, boolean trustsAll, Collection<InetSocketAddress> typed) {}
 
     /** Reads the files; the message of a failure is for the user. */
     public static TlsClient of(Options options) throws IOException {
         try {
-            Credentials credentials = options.certificate() == null || options.key() == null ? null
-                    : Credentials.read(options.certificate(), options.key(), "");
-            return new TlsClient(TlsContext.context(credentials, trusted(options)), options.serverName());
+            return new TlsClient(options);
         } catch (TlsFailure | GeneralSecurityException e) {
             throw new IOException(e.getMessage());
         }
@@ -62,13 +70,25 @@ public final class TlsClient {
 
     /** Encrypts a connection. When the returned socket is closed, the connection closes, too. */
     public Socket secure(Socket connected, String host) throws IOException {
-        SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(connected, host, connected.getPort(), true);
+        List<String> typedHosts = identity.typedHosts(host, connected.getInetAddress(), connected.getPort());
+        SSLSocket socket = (SSLSocket) context.getSocketFactory()
+                .createSocket(connected, typedHosts.isEmpty() ? host : typedHosts.getFirst(), connected.getPort(), true);
+        String serverName = options.serverName();
         if (serverName != null) {
             SSLParameters parameters = socket.getSSLParameters();
             parameters.setServerNames(List.of(new SNIHostName(serverName)));
             socket.setSSLParameters(parameters);
         }
         socket.startHandshake();
+        try {
+            // a server that presents the certificate of this client has its private key, as in the pods of one cluster
+            if (!options.trustsAll() && socket.getSession().getPeerCertificates()[0] instanceof X509Certificate presented
+                    && !presented.equals(ownCertificate)) {
+                identity.check(presented, host, typedHosts);
+            }
+        } catch (CertificateException refused) {
+            throw new SSLHandshakeException(refused.getMessage());
+        }
         return socket;
     }
 

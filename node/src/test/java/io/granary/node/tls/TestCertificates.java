@@ -146,6 +146,13 @@ public final class TestCertificates {
         sign(name, authority);
     }
 
+    /** Creates a certificate of the usual authority with alternative names, such as {@code DNS:example.com,IP:127.0.0.2}. */
+    public void issueForHosts(String name, String hosts) {
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", "/CN=" + name,
+                "-addext", "subjectAltName=" + hosts, "-addext", "basicConstraints=CA:FALSE", "-CA", "ca.crt", "-CAkey", "ca.key",
+                "-keyout", name + ".key", "-out", name + ".crt");
+    }
+
     /** Creates a certificate with a key of the given kind, as {@code openssl req -newkey} takes it. */
     void issueWithKey(String name, String key, String authority) {
         request(name, "/CN=" + name, key);

@@ -145,7 +145,9 @@ final class ClusterOptions {
     }
 
     RedisUri uri(String text) {
-        return uri(spec, text);
+        RedisUri server = uri(spec, text);
+        credentials.expect(server);
+        return server;
     }
 
     /** Parses a {@code HOST:PORT} or a {@code redis://} URI that the user has typed. */

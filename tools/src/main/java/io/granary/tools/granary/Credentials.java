@@ -40,6 +40,7 @@ final class Credentials {
 
     /** Takes the user and the password that a node's address contains. All nodes of a cluster have the same. */
     void add(RedisUri node) {
+        expect(node);
         if (node.encrypted()) {
             tls.turnOn();
         }
@@ -49,6 +50,11 @@ final class Credentials {
             user = node.user();
             password = node.password();
         }
+    }
+
+    /** Notes a server that the user has named. Its certificate must not be that of another host. */
+    void expect(RedisUri server) {
+        tls.expect(server.address());
     }
 
     /** The TLS settings for a server outside of the cluster if the user named it with {@code rediss://}, else null. */

@@ -1,9 +1,13 @@
 package io.granary.tools.granary;
 
 import io.granary.node.tls.TlsClient;
+import io.granary.tools.client.Address;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +34,7 @@ final class TlsOptions {
     @Option(names = "--key", paramLabel = "FILE", description = "the private key of this certificate")
     private @Nullable Path key;
 
-    @Option(names = "--sni", paramLabel = "HOST", description = "the server name to send to the node (SNI)")
+    @Option(names = "--sni", paramLabel = "HOST", description = "the server name to send to the node (SNI), and to accept in its certificate")
     private @Nullable String serverName;
 
     @Option(names = "--insecure", description = "skip certificate verification")
@@ -42,6 +46,12 @@ final class TlsOptions {
 
     private @Nullable TlsClient client;
     private boolean usedElsewhere;
+    private final Set<InetSocketAddress> typed = ConcurrentHashMap.newKeySet();
+
+    /** Notes an address that the user has typed. */
+    void expect(Address address) {
+        typed.add(InetSocketAddress.createUnresolved(address.host(), address.port()));
+    }
 
     /** Enables TLS, because the user named a node with {@code rediss://}. */
     void turnOn() {
@@ -87,7 +97,7 @@ final class TlsOptions {
             try {
                 client = TlsClient.of(new TlsClient.Options(
                         orVariable(authorities, "GRANARY_TLS_CACERT"), authorityFolder, ownCertificate, ownKey,
-                        serverName != null ? serverName : Environment.text("GRANARY_TLS_SNI"), trustsAll));
+                        serverName != null ? serverName : Environment.text("GRANARY_TLS_SNI"), trustsAll, typed));
             } catch (IOException e) {
                 throw new ParameterException(spec.commandLine(), e.getMessage(), e);
             }
