@@ -108,6 +108,17 @@ choose_locale() {
     language=-Duser.language=en
 }
 
+# hide_arguments ARGUMENT ...: exports the arguments, and sets hidden to the option with which the JVM reads them (LaunchArguments). Any
+# argument may contain a password. Every user can see the arguments of a process, but only its owner can read its environment.
+hide_arguments() {
+    number=0
+    for word; do
+        number=$((number + 1))
+        export "GRANARY_ARGUMENT_$number=$word"
+    done
+    hidden=-Dgranary.arguments=$number
+}
+
 # drop_collectors: removes the choice of a garbage collector from the variables that each JVM or Maven reads. Granary's programs and its
 # build choose their own, and a JVM refuses to start with two.
 drop_collectors() {

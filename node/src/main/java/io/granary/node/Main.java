@@ -4,6 +4,7 @@ import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.MemorySize;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.LaunchArguments;
 import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Server;
 import io.granary.node.process.ServerProcess;
@@ -25,7 +26,7 @@ public final class Main {
         String disabled = "jdk.tls.disabledAlgorithms";
         Security.setProperty(disabled, Security.getProperty(disabled).replaceAll("TLS_RSA_\\*, *", ""));
         System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-        System.exit(new ServerProcess(Main::node, System.out, System.err).run(arguments));
+        System.exit(new ServerProcess(Main::node, System.out, System.err).run(LaunchArguments.orElse(arguments)));
     }
 
     private static Server node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {

@@ -16,7 +16,8 @@ public final class LaunchSettings {
     public static void main(String[] arguments) throws IOException {
         ConfigInput input = new ConfigInput(System.in, System.getenv());
         Map<String, String> values = ConfigExcerpt.of(
-                ServerArguments.of(arguments), input, Set.of("daemonize", "supervised", "cluster-databases", "memory-limit")::contains);
+                ServerArguments.of(LaunchArguments.orElse(arguments)), input,
+                Set.of("daemonize", "supervised", "cluster-databases", "memory-limit")::contains);
         // a supervisor would think that a daemon has died
         boolean supervised = Set.of("systemd", "auto").contains(values.getOrDefault("supervised", "no"))
                 && !System.getenv().getOrDefault("NOTIFY_SOCKET", "").isEmpty();

@@ -1,5 +1,6 @@
 package io.granary.tools.aot;
 
+import io.granary.node.process.LaunchArguments;
 import io.granary.tools.client.Address;
 import io.granary.tools.granary.GranaryCli;
 import java.util.List;
@@ -13,7 +14,8 @@ public final class CliScene {
     private CliScene() {}
 
     /** The arguments are the port and the data folder of the node, which keeps running. */
-    public static void main(String[] arguments) {
+    public static void main(String[] ofJvm) {
+        String[] arguments = LaunchArguments.orElse(ofJvm);
         String port = arguments[0];
         String node = Address.local(Integer.parseInt(port)).toString();
         // the verb is not the first word, so the CLI reads all verbs, and the cache has their classes

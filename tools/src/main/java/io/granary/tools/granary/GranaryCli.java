@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import io.granary.node.config.DecodedText;
+import io.granary.node.process.LaunchArguments;
 import io.granary.slots.SlotSet;
 import io.granary.tools.plan.PlanFile;
 import java.util.LinkedHashMap;
@@ -58,7 +59,7 @@ public final class GranaryCli {
     private static final Set<Class<?>> ABOUT_ALL = Set.of(CompletionCommand.class, HelpCommand.class);
 
     public static void main(String[] words) {
-        System.exit(execute(words));
+        System.exit(execute(LaunchArguments.orElse(words)));
     }
 
     /** Runs a call with these words, and returns its exit code. */
