@@ -10,7 +10,10 @@ import io.granary.node.process.StartFailure;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ReplacedFiles;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.slots.keyspace.Compression;
+import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,10 @@ final class NodeFiles {
     void choose() throws StartFailure {
         if (!chosen) {
             node.copies().persistence().saves().lockFile();
+            // earlier releases and Redis leave these files readable by all users
+            for (String directive : List.of("dbfilename", "appenddirname")) {
+                PrivateFiles.denyOthers(Objects.requireNonNull(node.base().configuration().path(directive)));
+            }
             appendOnlyFile.choose(replaced);
             chosen = true;
         }

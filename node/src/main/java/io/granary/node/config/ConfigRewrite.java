@@ -3,6 +3,7 @@ package io.granary.node.config;
 import io.granary.node.config.ValueSyntax.RewriteLine;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -163,7 +164,7 @@ final class ConfigRewrite {
 
     /**
      * Writes the new content to another file, syncs it, and then renames it. So a crash leaves either the old file or the new
-     * one. The new file can be read by the same users as the old one, because it may contain passwords.
+     * one. The new file keeps only the permissions of the owner and the group, because it may contain passwords.
      */
     private void replaceFile(byte[] content) throws IOException {
         boolean exists = Files.exists(file);
@@ -172,6 +173,7 @@ final class ConfigRewrite {
         try {
             if (exists) {
                 Files.setPosixFilePermissions(fresh, Files.getPosixFilePermissions(target));
+                PrivateFiles.denyOthers(fresh);
             }
             try (FileChannel out = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
                 ByteBuffer bytes = ByteBuffer.wrap(content);

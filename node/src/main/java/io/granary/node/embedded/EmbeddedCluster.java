@@ -3,6 +3,7 @@ package io.granary.node.embedded;
 import io.granary.gossip.ClusterView;
 import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.process.StartFailure;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.slots.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -145,7 +146,7 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     private Path directoryOf(int port) {
         try {
-            return Files.createDirectories(directory.resolve(Integer.toString(port)));
+            return PrivateFiles.createDirectories(directory.resolve(Integer.toString(port)));
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

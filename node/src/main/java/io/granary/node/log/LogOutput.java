@@ -1,10 +1,9 @@
 package io.granary.node.log;
 
+import io.granary.persistence.disk.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /**
  * Writes the lines of the log. It opens the file for each line, as redis-server does, so a program that rotates the file need
@@ -34,7 +33,7 @@ final class LogOutput {
                 stream.flush();
                 return;
             }
-            try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            try (OutputStream out = PrivateFiles.appendToLog(file)) {
                 out.write(lines);
             }
         } catch (IOException _) {

@@ -1,7 +1,6 @@
 package io.granary.persistence.disk;
 
 import static java.nio.file.StandardOpenOption.APPEND;
-import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -62,7 +61,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public void write(Path file, byte[] content) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE)) {
+        try (FileChannel channel = PrivateFiles.open(file, TRUNCATE_EXISTING)) {
             ByteBuffer rest = ByteBuffer.wrap(content);
             while (rest.hasRemaining()) {
                 channel.write(rest);
@@ -72,12 +71,12 @@ public final class FileDisk implements Disk {
 
     @Override
     public OpenFile create(Path file) throws IOException {
-        return new WrittenFile(FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE));
+        return new WrittenFile(PrivateFiles.open(file, TRUNCATE_EXISTING));
     }
 
     @Override
     public OpenFile append(Path file) throws IOException {
-        return new WrittenFile(FileChannel.open(file, CREATE, APPEND));
+        return new WrittenFile(PrivateFiles.open(file, APPEND));
     }
 
     private record WrittenFile(FileChannel channel) implements OpenFile {
@@ -178,13 +177,13 @@ public final class FileDisk implements Disk {
     @Override
     public void createDirectory(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            Files.createDirectory(directory);
+            PrivateFiles.createDirectory(directory);
         }
     }
 
     @Override
     public Optional<Closeable> tryLock(Path file) throws IOException {
-        FileChannel channel = FileChannel.open(file, CREATE, WRITE);
+        FileChannel channel = PrivateFiles.open(file);
         try {
             FileLock lock = channel.tryLock();
             if (lock != null) {

@@ -3,6 +3,7 @@ package io.granary.tools.backup;
 import io.granary.node.shared.SavedState;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -86,7 +87,7 @@ public final class Backup {
      */
     public Taken take(Survey cluster, Access access, Consumer<Saved> saved, Consumer<String> news) throws IOException {
         requireNoOther();
-        Files.createDirectories(folder);
+        PrivateFiles.createDirectories(folder);
         for (int attempt = 1; ; attempt++) {
             try {
                 return attempt(cluster, access, saved);

@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import io.granary.persistence.disk.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -32,8 +33,7 @@ public final class DiskOutput extends OutputStream {
 
     /** @param written is called with the length of each piece that was written */
     static DiskOutput to(Path file, LongConsumer written) throws DiskFailure {
-        FileChannel opened = DiskFailure.fromDisk(() -> FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING));
+        FileChannel opened = DiskFailure.fromDisk(() -> PrivateFiles.open(file, StandardOpenOption.TRUNCATE_EXISTING));
         return new DiskOutput(opened, written);
     }
 

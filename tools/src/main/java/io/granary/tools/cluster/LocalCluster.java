@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.acl.Users;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
@@ -102,7 +103,7 @@ public final class LocalCluster {
     /** Notes that all nodes are members now. A node that the others forget afterwards was removed on purpose. */
     public void markJoined() throws IOException {
         for (LocalNode node : nodes) {
-            Files.write(node.joinedMark(), new byte[0]);
+            PrivateFiles.write(node.joinedMark(), new byte[0]);
         }
     }
 

@@ -6,6 +6,7 @@ import io.granary.node.config.FileText;
 import io.granary.node.config.Latin1;
 import io.granary.node.process.ServerProcess;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -18,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -179,19 +179,18 @@ public final class LocalNode {
      * @param directives further lines, which override the usual ones
      */
     void configure(@Nullable String user, @Nullable String password, List<String> directives) throws IOException {
-        Files.createDirectories(folder);
+        PrivateFiles.createDirectories(folder);
         earlierFiles = files();
         String text = firstConfiguration() + (directives.contains("cluster-enabled no") ? "" : CLUSTER_LINES)
                 + directives.stream().map(line -> line.strip() + "\n").collect(Collectors.joining());
-        if (password == null) {
-            Files.writeString(configuration(), text);
-            return;
+        if (password != null) {
+            String quoted = quoted(password);
+            text += "requirepass " + quoted + "\nmasterauth " + quoted + "\n"
+                    + (user == null ? "" : "user " + quoted(user) + " on " + quoted('>' + password) + " ~* &* +@all\n");
+            PrivateFiles.write(configuration(), new byte[0]);
+            new FileDisk().restrict(configuration());
         }
-        String quoted = quoted(password);
-        Files.createFile(configuration(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        Files.writeString(configuration(),
-                text + "requirepass " + quoted + "\nmasterauth " + quoted + "\n"
-                        + (user == null ? "" : "user " + quoted(user) + " on " + quoted('>' + password) + " ~* &* +@all\n"));
+        PrivateFiles.write(configuration(), text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The directives of the configuration that decide what a crash loses, as lines. */

@@ -1,6 +1,8 @@
 package io.granary.tools.cluster;
 
+import io.granary.persistence.disk.PrivateFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -30,7 +32,8 @@ final class ProcessRecord {
     }
 
     void write(ProcessHandle process) throws IOException {
-        Files.writeString(file, process.pid() + " " + process.info().startInstant().orElse(Instant.EPOCH) + "\n");
+        String line = process.pid() + " " + process.info().startInstant().orElse(Instant.EPOCH) + "\n";
+        PrivateFiles.write(file, line.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The recorded process if it still runs. */

@@ -3,10 +3,12 @@ package io.granary.tools.cluster;
 import static io.granary.node.system.LoopbackPorts.isFree;
 
 import io.granary.node.config.ConfigExcerpt;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,8 +56,8 @@ public final class SharedPorts {
         }
         List<Integer> ports = free(
                 candidates(nodes.getFirst().address().port()), servers > 0 ? servers : Math.max(1, noted.size()), noted);
-        Files.createDirectories(note.getParent());
-        Files.writeString(note, words(ports) + "\n");
+        PrivateFiles.createDirectories(note.getParent());
+        PrivateFiles.write(note, (words(ports) + "\n").getBytes(StandardCharsets.UTF_8));
         return ports;
     }
 

@@ -1,6 +1,7 @@
 package io.granary.tools.continuous;
 
 import io.granary.node.system.Clock;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.backup.BackupNote;
 import io.granary.tools.backup.EmptyFileException;
 import io.granary.tools.backup.JsonFile;
@@ -15,7 +16,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -143,8 +143,7 @@ public final class ContinuousBackup {
     /** Runs until the sign is set. It continues an earlier run in the same folder. A failure of the disk ends it with an exception. */
     public void run(StopSign stop) throws IOException {
         prepareFolder();
-        try (FileChannel lock = FileChannel.open(
-                        folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try (FileChannel lock = PrivateFiles.open(folder.resolve(LOCK));
                 FileLock _ = lock(lock); Receivers receivers = new Receivers(recordings(folder), access, news);
                 ExecutorService thread = Executors.newSingleThreadExecutor(); Census census = new Census(seeds, access)) {
             Recording.deleteIncomplete(recordings(folder));
@@ -167,7 +166,7 @@ public final class ContinuousBackup {
         if (isIn(folder)) {
             requireKnownFormat(folder);
         } else {
-            Files.createDirectories(folder);
+            PrivateFiles.createDirectories(folder);
             for (String name : List.of(RECORDINGS, MOMENTS, SHARED, LOCK, "nodes.json")) {
                 if (Files.exists(folder.resolve(name))) {
                     throw new IOException(folder + " holds something else (" + name

@@ -7,11 +7,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.slots.SlotSet;
 import io.granary.tools.continuous.Moment.Share;
 import io.granary.tools.plan.PlanFile;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -89,11 +91,13 @@ final class Journal {
         if (lines.append(last).isEmpty()) {
             return;
         }
-        Files.createDirectories(folder);
+        PrivateFiles.createDirectories(folder);
         Path file = folder.resolve(today + SUFFIX);
         // an interrupted write may have left a line without its end
         String start = endsInsideLine(file) ? "\n" : "";
-        Files.writeString(file, start + lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        try (OutputStream out = PrivateFiles.appendToLog(file)) {
+            out.write((start + lines).getBytes(StandardCharsets.UTF_8));
+        }
         unsynced.set(file);
     }
 

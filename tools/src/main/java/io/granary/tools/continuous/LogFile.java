@@ -2,11 +2,11 @@ package io.granary.tools.continuous;
 
 import io.granary.persistence.aof.IncrementWriter;
 import io.granary.persistence.aof.RequestScanner;
+import io.granary.persistence.disk.PrivateFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -64,7 +64,7 @@ final class LogFile implements AutoCloseable {
     }
 
     private static FileChannel open(Recording.Segment segment, long bytes) throws IOException {
-        FileChannel channel = FileChannel.open(segment.file(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel = PrivateFiles.open(segment.file());
         return channel.truncate(bytes).position(bytes);
     }
 

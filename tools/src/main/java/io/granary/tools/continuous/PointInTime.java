@@ -1,6 +1,7 @@
 package io.granary.tools.continuous;
 
 import io.granary.node.shared.SavedState;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.slots.SlotSet;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.cluster.Reason;
@@ -130,7 +131,7 @@ public final class PointInTime implements AutoCloseable {
         if (recording == null) {
             return null;
         }
-        Path own = Files.createDirectory(scratch.resolve(Integer.toString(calculations++)));
+        Path own = PrivateFiles.createDirectory(scratch.resolve(Integer.toString(calculations++)));
         try {
             Path file = new Replay(recording, own).to(place.offset(), Instant.ofEpochSecond(moment.at()));
             requireSound(file);

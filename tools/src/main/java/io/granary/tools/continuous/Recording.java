@@ -7,6 +7,7 @@ import io.granary.persistence.aof.AofManifest.Part;
 import io.granary.persistence.aof.IncrementReader;
 import io.granary.persistence.aof.ManifestException;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.persistence.disk.Replacement;
 import io.granary.slots.SlotSet;
 import io.granary.tools.backup.Backup;
@@ -55,7 +56,7 @@ final class Recording {
 
     /** A recording whose snapshot has to be written to {@link #base} first. It becomes valid with its first segment. */
     static Recording create(Path folder) throws IOException {
-        Files.createDirectories(folder);
+        PrivateFiles.createDirectories(folder);
         return new Recording(folder, AofManifest.EMPTY.rewritten(NAME, "rdb", 0));
     }
 

@@ -8,6 +8,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.system.Clock;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.RequestScanner;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -48,11 +49,11 @@ final class Replay {
         if (offset == recording.first()) {
             return recording.base();
         }
-        Path files = Files.createDirectories(scratch.resolve(FOLDER));
+        Path files = PrivateFiles.createDirectories(scratch.resolve(FOLDER));
         AofManifest manifest = AofManifest.EMPTY.rewritten(NAME, "rdb", 0).withIncrement(NAME);
         link(recording.base(), files.resolve(manifest.newBase().name()));
         copyLog(offset, files.resolve(manifest.increments().getLast().name()));
-        Files.write(files.resolve(NAME + ".manifest"), manifest.toBytes());
+        PrivateFiles.write(files.resolve(NAME + ".manifest"), manifest.toBytes());
         save(time);
         Recording.deleteAll(files);
         return scratch.resolve(RESULT);
@@ -69,7 +70,7 @@ final class Replay {
     // ---- the log
 
     private void copyLog(long to, Path file) throws IOException {
-        try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel out = PrivateFiles.open(file, StandardOpenOption.TRUNCATE_EXISTING)) {
             List<Recording.Segment> segments = recording.segments();
             for (int i = 0; i < segments.size() && segments.get(i).first() <= to; i++) {
                 long end = i + 1 < segments.size() ? Math.min(to, segments.get(i + 1).first()) : to;

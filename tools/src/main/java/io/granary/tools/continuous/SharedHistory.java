@@ -3,6 +3,7 @@ package io.granary.tools.continuous;
 import io.granary.node.shared.SavedState;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.backup.SharedFile;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
@@ -31,7 +32,7 @@ final class SharedHistory {
     void write(SavedState state, long second) throws IOException {
         Path draft = folder.resolve(second + ".tmp");
         try {
-            Files.createDirectories(folder);
+            PrivateFiles.createDirectories(folder);
             SharedFile.write(draft, state);
             Disk disk = new FileDisk();
             disk.move(draft, folder.resolve(second + SUFFIX));

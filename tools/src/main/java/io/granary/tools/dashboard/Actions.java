@@ -1,6 +1,7 @@
 package io.granary.tools.dashboard;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Failover;
@@ -96,7 +97,7 @@ final class Actions {
         ObjectNode plan = (ObjectNode) Json.read(out.toString().getBytes(StandardCharsets.UTF_8));
         Path file = Files.createTempFile("granary-plan", ".json");
         file.toFile().deleteOnExit();
-        Files.writeString(file, out.toString());
+        PrivateFiles.write(file, out.toString().getBytes(StandardCharsets.UTF_8));
         return plan.put("id", keep("Rebalance", List.of("apply", file.toString())));
     }
 

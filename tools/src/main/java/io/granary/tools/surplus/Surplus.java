@@ -3,6 +3,7 @@ package io.granary.tools.surplus;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.ImmutableMap;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.disk.PrivateFiles;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.tools.backup.Backup;
@@ -100,7 +101,7 @@ public final class Surplus {
             state.path("logs").forEach(log -> logs.add(SavedLog.of(log)));
             state.path("gapsOfLogs").forEach(gap -> gaps.add(Gap.of(gap)));
         } else {
-            logs.addAll(Backlogs.save(primaries, takeOver.cuts(), Files.createDirectories(logs()), access, gaps::add));
+            logs.addAll(Backlogs.save(primaries, takeOver.cuts(), PrivateFiles.createDirectories(logs()), access, gaps::add));
             new FileDisk().syncDirectory(logs());
         }
         Map<String, Object> facts = identity();
@@ -151,7 +152,7 @@ public final class Surplus {
             if (taken != null) {
                 throw new IOException(taken + " exists, and is not overwritten; use a new directory");
             }
-            Path parent = Files.createDirectories(folder).toAbsolutePath().getParent();
+            Path parent = PrivateFiles.createDirectories(folder).toAbsolutePath().getParent();
             JsonFile.write(file, identity());
             if (parent != null) {
                 new FileDisk().syncDirectory(parent);
