@@ -35,6 +35,8 @@ x-node: &node
   stop_grace_period: 30s
   environment:
     GRANARY_PASSWORD: ${GRANARY_PASSWORD:-}
+    # The ports are published only on 127.0.0.1. Remove this line before you publish them on another address.
+    GRANARY_ALLOW_EMPTY_PASSWORD: "yes"
     GRANARY_PREVIOUS_PASSWORD: ${GRANARY_PREVIOUS_PASSWORD:-}
     GRANARY_PROMISE: ${GRANARY_PROMISE:-}
     # The entry point rejects this variable of 0.7.0, so that an upgrade cannot weaken a cluster silently.

@@ -28,6 +28,7 @@ import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.network.ClientListener;
 import io.granary.node.network.EventLoops;
+import io.granary.node.network.ProtectedMode;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -358,6 +359,7 @@ public final class Node implements Server {
         Cluster cluster = peers.cluster();
         clients.access().start();
         peers.agreement().start();
+        ProtectedMode.requirePasswordOfImage(base.configuration(), clients.access().users());
         for (NodeFeature feature : features) {
             feature.beforeLoad();
         }

@@ -33,6 +33,9 @@ public final class ConfigInput {
     /** The variable with the default of {@code rehearsal}, for programs that start many nodes, also of older releases. */
     static final String REHEARSAL = "GRANARY_REHEARSAL";
 
+    /** The variable with which the entry point demands a password, unless the operator's own lines set {@code protected-mode}. */
+    static final String NEEDS_PASSWORD = "GRANARY_NEEDS_PASSWORD";
+
     private static final String CONSUMED = "GRANARY_CONSUMED_INPUT";
 
     private final InputStream standardInput;

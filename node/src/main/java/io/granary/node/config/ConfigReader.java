@@ -21,6 +21,8 @@ final class ConfigReader {
     /** The highest depth of included files. It stops files that include each other before the stack overflows. */
     private static final int DEEPEST_INCLUDE = 64;
 
+    private static final String PROTECTED_MODE = "protected-mode";
+
     /** Directives that this class reads itself. */
     private static final Set<String> SPECIAL = Set.of(
             "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands", "include", "rename-command", "user",
@@ -53,6 +55,7 @@ final class ConfigReader {
             defaults.append(ConfigInput.REHEARSAL, ("rehearsal " + ConfigLine.quoted(rehearsal)).getBytes(StandardCharsets.ISO_8859_1));
         }
         readLines(defaults, 0);
+        assigned.remove(PROTECTED_MODE);
         ConfigText text = new ConfigText();
         if (arguments.file() != null) {
             appendFiles(text, arguments.file());
@@ -66,6 +69,9 @@ final class ConfigReader {
             text.appendOptions(arguments.options());
         }
         readLines(text, fileLines);
+        if (input.variable(ConfigInput.NEEDS_PASSWORD).length > 0 && !assigned.contains(PROTECTED_MODE)) {
+            configuration.demandPassword();
+        }
     }
 
     private void appendVariable(ConfigText text, String name) {

@@ -44,6 +44,7 @@ public final class Configuration {
     private final Set<String> given = new HashSet<>();
     private final Map<String, String> outsideOfFile = new HashMap<>();
     private @Nullable Path file;
+    private boolean needsPassword;
     private volatile Promise promiseInForce = Promise.OFF;
 
     private Configuration() {
@@ -108,6 +109,15 @@ public final class Configuration {
         } catch (ConfigFileException refused) {
             throw new IllegalArgumentException(refused.report(""), refused);
         }
+    }
+
+    /** Whether the node runs in the image, and its operator has not chosen to run it without a password. */
+    public boolean needsPassword() {
+        return needsPassword;
+    }
+
+    void demandPassword() {
+        needsPassword = true;
     }
 
     public LongSetting number(String directive) {

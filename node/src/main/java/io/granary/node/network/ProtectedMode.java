@@ -3,6 +3,7 @@ package io.granary.node.network;
 import io.granary.node.acl.Users;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
+import io.granary.node.process.StartFailure;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import java.net.InetSocketAddress;
@@ -29,6 +30,15 @@ public final class ProtectedMode {
     public ProtectedMode(Configuration configuration, Users users) {
         enabled = configuration.flag("protected-mode");
         this.users = users;
+    }
+
+    /** The image turns protected mode off, so it does not start without a password unless its operator has chosen that. */
+    public static void requirePasswordOfImage(Configuration configuration, Users users) throws StartFailure {
+        if (configuration.needsPassword() && users.openToAll()) {
+            throw new StartFailure("This container has no password, so any host that can reach it would have full access.",
+                    "Set GRANARY_PASSWORD, for example with: docker run -e GRANARY_PASSWORD=...",
+                    "To allow all connections without a password, set GRANARY_ALLOW_EMPTY_PASSWORD=yes.");
+        }
     }
 
     public boolean refuses(Channel client) {

@@ -52,6 +52,7 @@ class ComposeTest {
     private static final long SMALL_BYTES = 256L << 20;
     private static final long CACHE_BYTES = 100L << 20;
     private static final long HALF_A_CORE = 500_000_000;
+    private static final Map<String, String> WITHOUT_PASSWORD = Map.of("GRANARY_ALLOW_EMPTY_PASSWORD", "yes");
 
     private ComposeCluster cluster;
 
@@ -183,7 +184,7 @@ class ComposeTest {
     @Order(4)
     void aNodeNeedsNoFileSystemButItsVolume() throws Exception {
         try (GenericContainer<?> node = new GenericContainer<>(ComposeCluster.IMAGE)) {
-            node.withImagePullPolicy(_ -> false).withTmpFs(Map.of("/tmp", "rw,noexec"))
+            node.withImagePullPolicy(_ -> false).withEnv(WITHOUT_PASSWORD).withTmpFs(Map.of("/tmp", "rw,noexec"))
                     .withCreateContainerCmdModifier(create -> Objects.requireNonNull(create.getHostConfig()).withReadonlyRootfs(true))
                     .withCommand("sh", "-c", "valkey-server --unixsocket /data/socket").start();
             await().atMost(PATIENCE).until(() ->
@@ -218,6 +219,7 @@ class ComposeTest {
             node.withImagePullPolicy(_ -> false).withCreateContainerCmdModifier(create -> Objects.requireNonNull(
                             create.withExposedPorts(ExposedPort.tcp(6379)).getHostConfig()).withMemory(limit).withMemorySwap(limit)
                             .withPortBindings(PortBinding.parse("127.0.0.1:" + port + ":6379")))
+                    .withEnv(WITHOUT_PASSWORD)
                     .withCommand("--save", "", "--maxmemory", Long.toString(CACHE_BYTES), "--maxmemory-policy", "allkeys-lru").start();
             await().atMost(PATIENCE).until(() -> isInStep(port));
             try (Jedis cache = new Jedis("localhost", port, (int) PATIENCE.toMillis())) {

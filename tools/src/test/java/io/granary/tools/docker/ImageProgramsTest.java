@@ -140,7 +140,7 @@ class ImageProgramsTest {
             kill(old);
         }
         assertThat(volume.resolve(".appendonly")).exists();
-        Process upgraded = startContainer("cd data && exec entrypoint" + options + " --save ''");
+        Process upgraded = startContainer("cd data && GRANARY_ALLOW_EMPTY_PASSWORD=yes exec entrypoint" + options + " --save ''");
         try {
             awaitHealth(port, HEALTHY);
             assertThat(run(cli + "get key")).isEqualTo("appended");
@@ -164,7 +164,7 @@ class ImageProgramsTest {
     void commandsForOtherImagesStartANodeWithTheDefaultsOfTheContainer(String command) throws IOException {
         int port = NodePorts.next();
         String options = "--bind 127.0.0.1 --rehearsal no --port " + port;
-        Process container = startContainer("exec entrypoint " + command.replace("OPTIONS", options));
+        Process container = startContainer("GRANARY_ALLOW_EMPTY_PASSWORD=yes exec entrypoint " + command.replace("OPTIONS", options));
         try {
             awaitHealth(port, HEALTHY);
             assertThat(run("valkey-cli -p " + port + " config get protected-mode")).isEqualTo("protected-mode\nno");
@@ -174,5 +174,62 @@ class ImageProgramsTest {
         } finally {
             kill(container);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"entrypoint", "GRANARY_PASSWORD= GRANARY_ALLOW_EMPTY_PASSWORD=no redis-server"})
+    void aContainerWithoutAPasswordDoesNotStart(String command) throws IOException, InterruptedException {
+        Process container = startContainer(command + " --bind 127.0.0.1 --rehearsal no --port " + NodePorts.next());
+        try {
+            await().until(() -> !container.isAlive() || Files.readString(folder.resolve("log")).contains("Ready to accept"));
+            assertThat(folder.resolve("log")).content().contains("GRANARY_PASSWORD", "GRANARY_ALLOW_EMPTY_PASSWORD=yes");
+            assertThat(container.waitFor()).isEqualTo(1);
+        } finally {
+            kill(container);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--user default on '>secret' +@all", "--protected-mode no"})
+    void theConfigurationMayHaveThePasswordOrTheChoice(String options) throws IOException {
+        int port = NodePorts.next();
+        Process container = startContainer("exec entrypoint --bind 127.0.0.1 --rehearsal no --port " + port + " " + options);
+        try {
+            await().untilAsserted(() -> assertThat(run("redis-cli -a secret -p " + port + " ping")).isEqualTo("PONG"));
+        } finally {
+            kill(container);
+        }
+    }
+
+    @Test
+    void otherUsersSeeNeitherPasswordsInTheProcessListNorTheDataOfABackup() throws IOException {
+        int port = NodePorts.next();
+        String password = "correct 'horse' $x";
+        String export = "umask 022; password=\"correct 'horse' \\$x\"; ";
+        Process container = startContainer(export + "exec redis-server --bind 127.0.0.1 --rehearsal no --port " + port
+                + " --require_pass \"$password\" '--masterauth horse' --user app on '>horse' --masteruser ''");
+        try {
+            awaitHealth(port, HEALTHY);
+            assertThat(commandLine(container)).contains("--port " + port).doesNotContain("horse");
+            assertThat(run(export + "granary backup 127.0.0.1:" + port + " backups/first -a \"$password\" >out && find backups -perm /007"))
+                    .isEmpty();
+            try (Connection admin = Connection.raw(port)) {
+                assertThat(admin.cli("AUTH", password)).isEqualTo("OK");
+                Process cli = startContainer(export + "exec granary call -a \"$password\" \"redis://:$password@127.0.0.1:" + port
+                        + "\" BLPOP horse 0");
+                try {
+                    await().until(() -> admin.cli("INFO", "clients").contains("blocked_clients:1"));
+                    assertThat(commandLine(cli)).contains("GranaryCli call").doesNotContain("horse");
+                } finally {
+                    kill(cli);
+                }
+            }
+        } finally {
+            kill(container);
+        }
+    }
+
+    private static String commandLine(Process process) throws IOException {
+        return Files.readString(Path.of("/proc", Long.toString(process.pid()), "cmdline")).replace('\0', ' ');
     }
 }
