@@ -3,6 +3,8 @@ package io.granary.node.config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The syntax of a directive with several entries. A file has a line for each; CONFIG SET and CONFIG GET write a semicolon between them.
@@ -12,6 +14,8 @@ import java.util.Locale;
 abstract class ListedEntries<T> implements ValueSyntax {
 
     private static final String SEPARATOR = ";";
+    /** Before and after a semicolon, unless it is a part of a pattern, which ends with a star. */
+    private static final Pattern BORDER = Pattern.compile("(?:(?=;)|(?<=;))(?![^*]*\\*)");
     private static final String REMOVE = "remove";
 
     private final T none;
@@ -63,8 +67,9 @@ abstract class ListedEntries<T> implements ValueSyntax {
         }
     }
 
-    /** Divides the words at the semicolons. */
-    static List<List<String>> split(List<String> words) {
+    /** Divides the words at the semicolons, also at those that touch a word. */
+    static List<List<String>> split(List<String> given) {
+        List<String> words = given.stream().flatMap(word -> Stream.of(BORDER.split(word))).toList();
         List<List<String>> entries = new ArrayList<>();
         int from = 0;
         for (int to = 0; to <= words.size(); to++) {

@@ -105,7 +105,7 @@ class MemoryGroupListTest {
         "a database -1                  | its database must be a number",
         "default pattern x*             | no pattern and no database",
         "a.b pattern x*                 | letters, digits",
-        "a pattern x* ;; b pattern y*   | unknown word ';;'",
+        "a pattern x* ;; b pattern y*   | The name of a memory group",
         "a pattern \"x*                 | Unbalanced quotes",
         "a remove                       | There is no memory group 'a'"})
     void aWrongGroupIsRefusedWithTheReason(String value, String reason) throws Exception {
@@ -124,5 +124,18 @@ class MemoryGroupListTest {
         }
         set(configuration, "default policy allkeys-lru");
         assertThatThrownBy(() -> set(configuration, "one-more pattern x*")).hasMessageContaining("at most 62");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a pattern a:* limit 1mb; b pattern b:*  | a pattern a:* limit 1mb ; b pattern b:*
+            a pattern a:* limit 1mb;b pattern b:*   | a pattern a:* limit 1mb ; b pattern b:*
+            a pattern a:* ;b pattern b:*            | a pattern a:* ; b pattern b:*
+            a pattern ;a;*; b pattern b;*           | a pattern ;a;* ; b pattern b;*
+            """)
+    void aSemicolonSeparatesGroupsUnlessItIsInAPattern(String value, String expected) throws Exception {
+        Configuration configuration = read("");
+        set(configuration, value);
+        assertThat(shown(configuration)).isEqualTo(expected);
     }
 }
