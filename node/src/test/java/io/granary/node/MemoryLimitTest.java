@@ -4,13 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -260,5 +266,54 @@ class MemoryLimitTest {
             assertThat(ofPrimary.ask("WAIT", "1", "5000").text()).isEqualTo("1");
             assertThat(ofReplica.ask("DBSIZE").text()).isEqualTo(Integer.toString(keys));
         }
+    }
+
+    /** Each value has about 20 MB, and each payload less than 2 MB. */
+    @Simulated
+    void restoreCountsTheRealSizeOfAPayload() {
+        String loop = "local long = string.rep('x', 4000) for i = 1, 5000 do redis.call(%s) end";
+        try (TestNode large = node("0", "--memory-limit", "0"); TestNode small = node("0");
+                Connection source = large.connect(); Connection target = small.connect()) {
+            byte[] zeros = dump(source, "redis.call('SETBIT', KEYS[1], 8 * 20000000 - 1, 0)");
+            Map<String, byte[]> payloads = new TreeMap<>(Map.of(
+                    "string", zeros,
+                    "sketch", packedAsByRedis(dump(source, "redis.call('CMS.INITBYDIM', KEYS[1], 1000000, 5)"), zeros),
+                    "list", dump(source, loop.formatted("'RPUSH', KEYS[1], long")),
+                    "hash", dump(source, loop.formatted("'HSET', KEYS[1], i, long")),
+                    "set", dump(source, loop.formatted("'SADD', KEYS[1], long .. i")),
+                    "sorted set", dump(source, loop.formatted("'ZADD', KEYS[1], i, long .. i")),
+                    "stream", dump(source, loop.formatted("'XADD', KEYS[1], '*', 'f', long")),
+                    "JSON", dump(source, "redis.call('JSON.SET', KEYS[1], '$', '[]') "
+                            + loop.formatted("'JSON.ARRAPPEND', KEYS[1], '$', '\"' .. long .. '\"'"))));
+            assertThat(payloads).allSatisfy((type, payload) -> {
+                assertThat(payload.length).as(type).isLessThan(2 << 20);
+                List<byte[]> restore = new ArrayList<>(ClusterConnection.request("RESTORE", "key", "0", "", "REPLACE"));
+                restore.set(3, payload);
+                target.ask("SET", "key", "former");
+                assertThat(target.ask(restore).text()).as(type).startsWith(BEYOND_LIMIT);
+                assertThat(target.ask("GET", "key").text()).isEqualTo("former");
+
+                target.configure("memory-limit", "128mb");
+                assertThat(target.ask(restore).text()).as(type).isEqualTo(WRITTEN);
+                target.ask("DEL", "key");
+                await().until(() -> info(target, "mem_budget_data") < MB);
+                target.configure("memory-limit", "16mb");
+            });
+        }
+    }
+
+    private static byte[] dump(Connection source, String script) {
+        source.ask("DEL", "key");
+        assertThat(source.cli("EVAL", script, "1", "key")).as(script).isEqualTo("(nil)");
+        return ((Frame.Bulk) source.ask("DUMP", "key")).bytes();
+    }
+
+    /** Replaces the 20,000,000 zeros at the end of a module's payload by those of a string. A checksum of 0 is not verified. */
+    private static byte[] packedAsByRedis(byte[] module, byte[] string) {
+        int footer = 10;
+        int afterZeros = module.length - footer - 1;
+        int beforeLength = afterZeros - 20_000_000 - 5;
+        return ByteBuffer.allocate(beforeLength + string.length).put(module, 0, beforeLength).put(string, 1, string.length - 1 - footer)
+                .put(module, afterZeros, 1 + footer - Long.BYTES).array();
     }
 }

@@ -24,6 +24,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Encoding;
@@ -159,9 +160,11 @@ public final class DumpCommands {
         if (!DumpPayload.isIntact(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD))) {
             throw Errors.err("DUMP payload version or checksum are wrong");
         }
+        // The request was admitted with its packed length. An unpacked string needs its buffer, and a copy in the value.
+        GrowingResult unpacked = GrowingResult.inPlace(call);
         try {
             return DumpPayload.read(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD),
-                    call.settings().stringBytesMax());
+                    call.settings().stringBytesMax(), length -> unpacked.add(2 * length));
         } catch (RdbException e) {
             throw badFormat(e);
         }
@@ -214,6 +217,9 @@ public final class DumpCommands {
 
     private static long putWhole(SlotCall call, RdbValue value, long expiryMs) {
         Request request = call.request();
+        if (value.bytes().length() > 2 * request.extent()) {
+            call.requireMemory(value.bytes().length());
+        }
         return DataTypes.KINDS.put(
                 call.store(), request.bytes(), request.offset(KEY), request.length(KEY), call.hash(KEY),
                 value.bytes().segment(), 0, value.bytes().length(), kind(call, value), expiryMs);

@@ -14,6 +14,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,7 +154,17 @@ public final class DumpPayload {
      * @throws RdbException if the payload contains no value, or one that this version cannot read
      */
     public static RdbValue read(MemorySegment bytes, long offset, long length, long stringBytesMax) throws RdbException {
-        return read(bytes, offset, length, stringBytesMax, new RdbValue());
+        return read(bytes, offset, length, stringBytesMax, _ -> { });
+    }
+
+    /**
+     * As {@link #read(MemorySegment, long, long, long)}, for a caller that has to limit its memory.
+     *
+     * @param beforeUnpacking gets the real length of each compressed string, also in later parts, and may throw to end the read
+     */
+    public static RdbValue read(MemorySegment bytes, long offset, long length, long stringBytesMax, LongConsumer beforeUnpacking)
+            throws RdbException {
+        return read(bytes, offset, length, stringBytesMax, beforeUnpacking, new RdbValue());
     }
 
     /** As {@link #read(MemorySegment, long, long, long)}, for any payload. A large stream is read in parts too. */
@@ -163,12 +174,15 @@ public final class DumpPayload {
         }
         RdbValue value = new RdbValue();
         value.readStreamsInParts();
-        return read(payload, 0, payload.byteSize(), Integer.MAX_VALUE, value);
+        return read(payload, 0, payload.byteSize(), Integer.MAX_VALUE, _ -> { }, value);
     }
 
-    private static RdbValue read(MemorySegment bytes, long offset, long length, long stringBytesMax, RdbValue value) throws RdbException {
+    private static RdbValue read(
+            MemorySegment bytes, long offset, long length, long stringBytesMax, LongConsumer beforeUnpacking, RdbValue value)
+            throws RdbException {
         RdbDialect dialect = RdbDialect.ofVersion(version(bytes, offset, length));
         RdbInput in = new RdbInput(bytes, offset, length - FOOTER_BYTES, stringBytesMax);
+        in.beforeUnpacking(beforeUnpacking);
         value.own(in);
         try {
             int type = in.unsignedByte();
@@ -184,6 +198,9 @@ public final class DumpPayload {
         } catch (IOException e) {
             value.close();
             throw e instanceof RdbException refusal ? refusal : new RdbException(e.toString(), 0);
+        } catch (RuntimeException refusal) {
+            value.close();
+            throw refusal;
         }
     }
 

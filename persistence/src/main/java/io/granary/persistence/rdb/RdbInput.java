@@ -16,6 +16,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,7 @@ final class RdbInput implements AutoCloseable {
     private long total;
     private final long stringBytesMax;
 
+    private LongConsumer beforeUnpacking = _ -> { };
     private boolean producerCounts;
     private long at;
     private long end;
@@ -76,6 +78,11 @@ final class RdbInput implements AutoCloseable {
         end = offset + length;
         total = length;
         this.stringBytesMax = Math.min(stringBytesMax, RdbFormat.STRING_BYTES_MAX);
+    }
+
+    /** Sets what gets the real length of each compressed string before memory is allocated for it. It may throw to end the read. */
+    void beforeUnpacking(LongConsumer listener) {
+        beforeUnpacking = listener;
     }
 
     /** Notes that the channel has more bytes than its compressed source. */
@@ -426,6 +433,7 @@ final class RdbInput implements AutoCloseable {
         }
         packed.clear();
         bytes(packedLength, packed);
+        beforeUnpacking.accept(length);
         long before = into.length();
         if (!Lzf.unpack(packed.segment(), 0, packedLength, into.resize(before + length), before, length)) {
             throw refusal("a packed string is damaged");
