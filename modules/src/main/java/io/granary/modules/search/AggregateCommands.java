@@ -18,7 +18,9 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.Collection;
 import java.util.List;
@@ -41,15 +43,18 @@ public final class AggregateCommands {
                 SearchAccess.anywhere(AggregateCommands::aggregate))
                 .doc("1.1.0", "O(N) where N is the number of documents that match.",
                         "Groups, sorts and computes the documents that match a query.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME),
         Command.<SlotCall>container("FT.CURSOR"),
         Command.of("FT.CURSOR READ", "index:string cursor:integer [COUNT rows:integer]", SearchAccess.anywhere(AggregateCommands::read))
                 .doc("1.1.0", "O(N) where N is the number of rows.", "Returns the next rows of a cursor.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(NAME_OF_CURSOR),
         Command.of("FT.CURSOR DEL", "index:string cursor:integer", SearchAccess.anywhere(AggregateCommands::delete))
                 .doc("1.1.0", "O(1)", "Deletes a cursor.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(NAME_OF_CURSOR));
 
@@ -160,7 +165,8 @@ public final class AggregateCommands {
      */
     private static Collection<Index> indexes(SlotCall call) {
         Indexes indexes = SearchAccess.indexes(call);
+        NameFilter readable = call.readableKeys();
         return indexes == null ? List.of()
-                : indexes.all().stream().filter(index -> call.mayUseKeysWith(index.definition().prefixes(), false)).toList();
+                : indexes.all().stream().filter(index -> SearchRights.covers(readable, index.definition())).toList();
     }
 }

@@ -8,6 +8,7 @@ import io.granary.modules.search.index.Catalog;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.hash.HashValue;
 import java.util.ArrayList;
@@ -24,21 +25,25 @@ public final class DictionaryCommands {
             Group.SEARCH,
         Command.of("FT.DICTADD", "dictionary:string word:string [word:string ...]", SearchAccess.anywhere(DictionaryCommands::add))
                 .doc("1.4.0", "O(1) for each word.", "Adds words to a dictionary.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.DICTDEL", "dictionary:string word:string [word:string ...]", SearchAccess.anywhere(DictionaryCommands::delete))
                 .doc("1.4.0", "O(1) for each word.", "Deletes words from a dictionary.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.DICTDUMP", "dictionary:string", SearchAccess.anywhere(DictionaryCommands::dump))
                 .doc("1.4.0", "O(N*log(N)) where N is the number of words.", "Returns all words of a dictionary.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 
     private DictionaryCommands() {}
 
     private static CatalogWriter writer(SlotCall call) {
-        return new CatalogWriter(call, Catalog.dictionaryKey(call.keyspace(), call.store(), SearchText.of(call.request(), 1)));
+        String name = SearchRights.writableDictionary(call, SearchText.of(call.request(), 1));
+        return new CatalogWriter(call, Catalog.dictionaryKey(call.keyspace(), call.store(), name));
     }
 
     private static CatalogWriter names(SlotCall call) {
@@ -46,10 +51,10 @@ public final class DictionaryCommands {
     }
 
     private static void add(SlotCall call) {
+        CatalogWriter words = writer(call);
         if (find(call, SearchText.of(call.request(), 1)) == null) {
             names(call).put(SearchText.of(call.request(), 1), "");
         }
-        CatalogWriter words = writer(call);
         int added = 0;
         for (int i = 2; i < call.argc(); i++) {
             added += words.put(SearchText.of(call.request(), i), "") ? 1 : 0;
@@ -76,7 +81,7 @@ public final class DictionaryCommands {
 
     /** A copy of the words of a dictionary; null if there is none with this name. */
     static @Nullable List<String> words(SlotCall call, String name) {
-        HashValue words = find(call, name);
+        HashValue words = find(call, SearchRights.readableDictionary(call, name));
         if (words == null) {
             return null;
         }

@@ -50,7 +50,7 @@ public final class DocumentCommands {
         if (found == null) {
             return SearchAccess.find(call, IndexCommands.UNKNOWN_TO_DROP).definition();
         }
-        SearchAccess.requirePermission(call, found, false);
+        SearchRights.requireRead(call, found);
         return found;
     }
 

@@ -6,6 +6,7 @@ import io.granary.modules.search.index.Index;
 import io.granary.modules.search.schema.Words;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
 
@@ -18,12 +19,14 @@ public final class ExplainCommands {
                 SearchAccess.anywhere((SlotCall call) -> explain(call, false)))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.EXPLAINCLI", "index:string query:string [DIALECT dialect:integer]",
                 SearchAccess.anywhere((SlotCall call) -> explain(call, true)))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood, as an array of lines.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

@@ -17,6 +17,7 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ public final class HybridCommand {
                 .arity(-3)
                 .doc("8.4.0", "O(N+M) where N and M are the numbers of documents that the two searches read.",
                         "Merges the results of a text search and a vector search.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

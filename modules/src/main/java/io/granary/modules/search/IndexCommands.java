@@ -19,6 +19,8 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.NameFilter;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -50,39 +52,48 @@ public final class IndexCommands {
         Command.of("FT.CREATE", "index:string [options:string [options:string ...]]", SearchAccess.anywhere(IndexCommands::create))
                 .doc("1.0.0", "O(K) where K is the number of keys with the prefixes of the index.",
                         "Creates an index of hashes or JSON documents.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME),
         Command.of("FT.ALTER", "index:string options:string [options:string ...]", SearchAccess.anywhere(IndexCommands::alter))
                 .doc("1.0.0", "O(N) where N is the number of keys in the index.", "Adds a field to an index.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME),
         Command.of("FT.DROPINDEX", "index:string [DD]", SearchAccess.anywhere(IndexCommands::drop))
                 .doc("2.0.0", "O(1), or O(N) with DD, where N is the number of keys in the index.",
                         "Deletes an index, and its keys if asked to.")
                 .arity(-2)
+                .reach(Reach.FILTERED)
                 .flags(WRITE)
                 .keySpec(NAME),
         Command.of("FT.ALIASADD", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, false)))
                 .doc("1.0.0", "O(1)", "Adds an alias to an index.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME_AFTER_ALIAS),
         Command.of("FT.ALIASUPDATE", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, true)))
                 .doc("1.0.0", "O(1)", "Adds an alias to an index, and removes it from its former index.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME_AFTER_ALIAS),
         Command.of("FT.ALIASDEL", "alias:string", SearchAccess.anywhere(IndexCommands::deleteAlias))
                 .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE)
                 .keySpec(NAME),
         Command.of("FT.ALIASLIST", "index:string", SearchAccess.anywhere(IndexCommands::listAliases))
                 .doc("8.10.0", "O(N) where N is the number of aliases.", "Returns the aliases of an index.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(NAME),
         Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call, false))))
                 .doc("2.0.0", "O(N) where N is the number of indexes.", "Returns the names of all indexes.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY, WHOLE_KEYSPACE),
         Command.of("FT.TAGVALS", "index:string field:string", SearchAccess.anywhere(IndexCommands::tagValues))
                 .doc("1.0.0", "O(N*log(N)) where N is the number of tags.", "Returns all tags of a TAG field.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(NAME));
 
@@ -102,7 +113,7 @@ public final class IndexCommands {
         }
         Definition definition = Definition.parse(name, Words.of(call.request(), 2).all());
         VamanaOptions.requireRelevant(definition.arguments());
-        SearchAccess.requirePermission(call, definition, false);
+        SearchRights.requireCreate(call, definition);
         store(call, definition);
         Objects.requireNonNull(SearchAccess.indexes(call)).created(name);
     }
@@ -118,7 +129,7 @@ public final class IndexCommands {
     }
 
     private static void alter(SlotCall call) {
-        Index index = SearchAccess.find(call, UNKNOWN);
+        Index index = SearchAccess.findToChange(call, UNKNOWN);
         store(call, index.definition().altered(Words.of(call.request(), 2)));
     }
 
@@ -130,7 +141,7 @@ public final class IndexCommands {
     private static void drop(SlotCall call) {
         boolean withKeys = dropsKeys(call.request());
         Index index = withKeys ? SearchAccess.upToDateOrUnfit(call, UNKNOWN_TO_DROP) : SearchAccess.find(call, UNKNOWN_TO_DROP);
-        SearchAccess.requirePermission(call, index.definition(), withKeys);
+        SearchRights.requireChange(call, index.definition());
         String name = index.definition().name();
         Indexes indexes = SearchAccess.indexes(call);
         List<String> aliases = indexes == null ? List.of() : aliasesOf(name, indexes.aliases());
@@ -171,7 +182,7 @@ public final class IndexCommands {
         if (indexes == null || index == null) {
             throw new CommandException(UNKNOWN_OR_ALIAS);
         }
-        SearchAccess.requirePermission(call, index.definition(), false);
+        SearchRights.requireChange(call, index.definition());
         if (!replaces && indexes.find(alias) != null) {
             throw new CommandException("Alias already exists");
         }
@@ -212,7 +223,7 @@ public final class IndexCommands {
     private static void requireFormerIndex(SlotCall call, Indexes indexes, String alias) {
         Index former = indexes.find(alias);
         if (former != null) {
-            SearchAccess.requirePermission(call, former.definition(), false);
+            SearchRights.requireChange(call, former.definition());
         }
     }
 
@@ -222,29 +233,34 @@ public final class IndexCommands {
         texts.forEach(reply::bulk);
     }
 
-    /** The names of all indexes whose keys lie in one slot of this node. */
+    /** The names of all indexes whose keys lie in one slot of this node, and may be read. */
     static List<String> names(SlotCall call, boolean withAliases) {
         Keyspace keyspace = call.keyspace();
         int first = keyspace.numbers().homeSlot(call.database());
         int end = keyspace.numbers().areDistributed(call.database()) ? keyspace.slots() : first + 1;
+        NameFilter readable = call.readableKeys();
         List<String> names = new ArrayList<>();
         for (int slot = first; slot < end; slot++) {
             if (keyspace.storeIfPresent(call.database(), slot) != null && !keyspace.hides(call.database(), slot)) {
-                list(call, slot, withAliases, names);
+                list(call, slot, readable, withAliases, names);
             }
         }
         return names;
     }
 
-    private static void list(SlotCall call, int slot, boolean withAliases, List<String> names) {
+    private static void list(SlotCall call, int slot, NameFilter readable, boolean withAliases, List<String> names) {
         StripeLock lock = call.keyspace().lock(slot);
         lock.lock();
         try {
             Indexes indexes = Indexes.of(call.keyspace(), call.keyspace().store(call.database(), slot), call.nowMs());
             if (indexes != null) {
-                indexes.all().forEach(index -> names.add(index.definition().name()));
-                if (withAliases) {
-                    names.addAll(indexes.aliases().keySet());
+                List<String> shown = indexes.all().stream().map(Index::definition).filter(each -> SearchRights.covers(readable, each))
+                        .map(Definition::name).toList();
+                for (String name : shown) {
+                    names.add(name);
+                    if (withAliases) {
+                        names.addAll(aliasesOf(name, indexes.aliases()));
+                    }
                 }
             }
         } finally {

@@ -16,6 +16,7 @@ import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class InfoCommand {
             Group.SEARCH,
         Command.of("FT.INFO", "index:string", SearchAccess.anywhere(InfoCommand::info))
                 .doc("1.0.0", "O(1)", "Returns the definition and the figures of an index.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

@@ -3,11 +3,14 @@ package io.granary.modules.search;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.index.NodeIndexes;
+import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The part of a request over all slots of a cluster that concerns the documents of one node. */
 public final class NodeSearch {
@@ -43,13 +46,10 @@ public final class NodeSearch {
     public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics) {
         indexes.read(all -> {
             if (call.request().is(0, "FT._LIST")) {
-                IndexCommands.replySet(call.reply(), IndexCommands.names(call, call.argc() > 1));
+                writeNames(call);
                 return true;
             }
-            Index index = all.find(SearchText.of(call.request(), 1));
-            if (index == null) {
-                throw new CommandException(UNKNOWN);
-            }
+            Index index = find(call, all);
             if (call.request().is(0, IDLE)) {
                 call.reply().integer(index.idleMs(call.nowMs()));
                 return true;
@@ -70,6 +70,30 @@ public final class NodeSearch {
         });
     }
 
+    /** The name may denote another index here than on the node that has checked the client's permissions. */
+    private static Index find(SlotCall call, Indexes all) {
+        Index index = all.find(SearchText.of(call.request(), 1));
+        if (index == null) {
+            throw new CommandException(UNKNOWN);
+        }
+        SearchRights.requireRead(call, index.definition());
+        return index;
+    }
+
+    /** Names that were filtered for a user are in a nested list, which tells them from those of version 0.7.0. */
+    private static void writeNames(SlotCall call) {
+        if (!call.readableKeys().isAll()) {
+            call.reply().array(1);
+        }
+        IndexCommands.replySet(call.reply(), IndexCommands.names(call, call.argc() > 1));
+    }
+
+    /** Reads a node's reply to FT._LIST. Version 0.7.0 sends all names, so only those that the user could read as keys are kept. */
+    public static Stream<String> names(Frame part, NameFilter readable) {
+        return part.items().stream().flatMap(item -> item instanceof Frame.Array(var filtered)
+                ? filtered.stream().map(Frame::text) : Stream.of(item.text()).filter(readable::matches));
+    }
+
     /** Ends a search whose reply has become too long. */
     static void requireShortReply(SlotCall call) {
         long bytesMax = call.keyspace().heapShare().bytes() / REPLIES_IN_HEAP;
@@ -79,13 +103,9 @@ public final class NodeSearch {
     }
 
     /** Visits the keys of an index that lie in some slots. No lock is held meanwhile, so the visitor may delete them. */
-    public static void forEachKey(NodeIndexes indexes, String name, SlotSet slots, long nowMs, Consumer<String> visitor) {
+    public static void forEachKey(SlotCall call, NodeIndexes indexes, SlotSet slots, Consumer<String> visitor) {
         indexes.read(all -> {
-            Index index = all.find(name);
-            if (index == null) {
-                throw new CommandException(UNKNOWN);
-            }
-            index.forEachKey(slots, nowMs, visitor);
+            find(call, all).forEachKey(slots, call.nowMs(), visitor);
             return true;
         });
     }

@@ -12,6 +12,7 @@ import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.NativeBytes;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +32,7 @@ public final class ProfileCommand {
                 .arity(-5)
                 .doc("2.2.0", "O(N) where N is the number of documents that match the parts of the query.",
                         "Runs a search and tells what it has done.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

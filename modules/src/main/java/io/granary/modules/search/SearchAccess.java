@@ -2,7 +2,6 @@ package io.granary.modules.search;
 
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Indexes;
-import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.storage.IndexMemory;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.CommandException;
@@ -53,21 +52,21 @@ final class SearchAccess {
         if (index == null) {
             throw new CommandException(refusal);
         }
-        requirePermission(call, index.definition(), false);
+        SearchRights.requireRead(call, index.definition());
         index.use(call.nowMs());
+        return index;
+    }
+
+    /** As {@link #find}, for a command that changes the index. */
+    static Index findToChange(SlotCall call, String refusal) {
+        Index index = find(call, refusal);
+        SearchRights.requireChange(call, index.definition());
         return index;
     }
 
     /** The error of queries for a missing index. */
     static String noSuchIndex(SlotCall call) {
         return SearchText.of(call.request(), 1) + ": no such index";
-    }
-
-    /** Refuses a user who may not read all keys that an index can have, or not write them if {@code written}. */
-    static void requirePermission(SlotCall call, Definition definition, boolean written) {
-        if (!call.mayUseKeysWith(definition.prefixes(), written)) {
-            throw new CommandException("NOPERM No permissions to access the keys of the index " + definition.name());
-        }
     }
 
     /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */

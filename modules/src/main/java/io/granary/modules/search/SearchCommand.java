@@ -19,6 +19,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SearchSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.geo.GeoUnit;
@@ -34,6 +35,7 @@ public final class SearchCommand {
         Command.of("FT.SEARCH", "index:string [query:string [options:string [options:string ...]]]",
                 SearchAccess.anywhere(SearchCommand::search))
                 .doc("1.0.0", "O(N) where N is the number of documents that match.", "Returns the documents that match a query.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

@@ -13,6 +13,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ public final class SpellCheckCommand implements Progress {
                 SearchAccess.anywhere(SpellCheckCommand::check))
                 .doc("1.4.0", "O(N) for each unknown word, where N is the number of words in the index.",
                         "Returns similar words for the words of a query that the index lacks.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 

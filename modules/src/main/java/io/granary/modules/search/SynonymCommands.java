@@ -13,6 +13,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
 import java.util.Map;
@@ -29,17 +30,19 @@ public final class SynonymCommands {
                 SearchAccess.anywhere(SynonymCommands::update))
                 .arity(-4)
                 .doc("1.2.0", "O(N) where N is the number of synonyms of the index.", "Adds words to a group of synonyms.")
+                .reach(Reach.FILTERED)
                 .flags(WRITE, DENYOOM)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.SYNDUMP", "index:string", SearchAccess.anywhere(SynonymCommands::dump))
                 .doc("1.2.0", "O(N) where N is the number of synonyms of the index.", "Returns the synonyms of an index with their groups.")
+                .reach(Reach.FILTERED)
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 
     private SynonymCommands() {}
 
     private static void update(SlotCall call) {
-        Index index = SearchAccess.find(call, IndexCommands.UNKNOWN);
+        Index index = SearchAccess.findToChange(call, IndexCommands.UNKNOWN);
         Synonyms changed = add(call.request(), index.words().synonyms());
         new CatalogWriter(call).put(Catalog.SYNONYMS + index.definition().name(), Catalog.encode(changed.pairs()));
         call.reply().ok();

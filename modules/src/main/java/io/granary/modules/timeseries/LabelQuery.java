@@ -17,12 +17,13 @@ import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.NameFilter;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -97,25 +98,29 @@ public final class LabelQuery {
     }
 
     private static <C> Command<C> row(Kind kind, String synopsis, Function<Kind, Body<C>> bodies) {
-        return Command.of("TS." + kind, synopsis, bodies.apply(kind)).flags(READONLY, WHOLE_KEYSPACE);
+        return Command.of("TS." + kind, synopsis, bodies.apply(kind)).reach(Reach.FILTERED).flags(READONLY, WHOLE_KEYSPACE);
     }
 
     /**
      * Passes on the pieces of a result for each matching series of some slots. It locks each slot only for one block of samples at a time.
      *
-     * @param mayReadAll whether the client may read all keys, so that a series that adds nothing to the reply can be left out
+     * @param readable the keys that the client may read; other series have no effect
      * @param step runs between such steps, and may throw to end the search
      */
     public void search(
-            Keyspace keyspace, int database, SlotSet slots, long nowMs, boolean mayReadAll, Runnable step, Consumer<byte[]> results) {
+            Keyspace keyspace, int database, SlotSet slots, long nowMs, NameFilter readable, Runnable step, Consumer<byte[]> results) {
         try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
-            new SeriesSearch(this, keyspace, database, nowMs, mayReadAll, step, memory, results).run(slots);
+            new SeriesSearch(this, keyspace, database, nowMs, readable, step, memory, results).run(slots);
         }
     }
 
-    /** Writes the reply from the pieces of searches that together cover all slots. Those of each search must keep their order. */
-    public void reply(ReplyWriter reply, List<byte[]> results, Predicate<String> readableKeys, RowMemory memory) {
-        new LabelReply(this, reply).write(results, readableKeys, memory);
+    /**
+     * Writes the reply from the pieces of searches that together cover all slots. Those of each search must keep their order.
+     *
+     * @param readable the keys that the client may read; a node of version 0.7.0 also sends the others
+     */
+    public void reply(ReplyWriter reply, List<byte[]> results, NameFilter readable, RowMemory memory) {
+        new LabelReply(this, reply).write(results, readable, memory);
     }
 
     private LabelFilter parseGet(Request request) {

@@ -4,7 +4,7 @@ import io.granary.modules.timeseries.storage.Accumulator;
 import io.granary.modules.timeseries.storage.Aggregator;
 import io.granary.modules.timeseries.storage.Label;
 import io.granary.resp.ReplyWriter;
-import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,7 +14,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
-import java.util.function.Predicate;
 
 /** Merges the results of a label query into its reply, in the order of the keys. */
 final class LabelReply {
@@ -34,7 +33,7 @@ final class LabelReply {
     }
 
     /** @param pieces those of each {@link FoundSeries} follow each other */
-    void write(List<byte[]> pieces, Predicate<String> readableKeys, RowMemory memory) {
+    void write(List<byte[]> pieces, NameFilter readable, RowMemory memory) {
         // A key that has moved during the query has two results, of which the later one is the newer one.
         SortedMap<String, List<byte[]>> byKey = new TreeMap<>();
         for (int end = 0; end < pieces.size(); ) {
@@ -44,12 +43,9 @@ final class LabelReply {
             }
             List<byte[]> result = pieces.subList(first, end);
             String key = FoundSeries.keyOf(result);
-            memory.take((long) RESULT_BYTES + key.length());
-            if (query.kind == LabelQuery.Kind.QUERYINDEX || readableKeys.test(key)) {
+            if (readable.matches(key)) {
+                memory.take((long) RESULT_BYTES + key.length());
                 byKey.put(key, result);
-            } else if (query.kind != LabelQuery.Kind.QUERYLABELS) {
-                throw new CommandException(
-                        "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter");
             }
         }
         if (query.kind == LabelQuery.Kind.QUERYINDEX) {

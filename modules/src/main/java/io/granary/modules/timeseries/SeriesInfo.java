@@ -9,6 +9,7 @@ import io.granary.modules.timeseries.storage.Samples;
 import io.granary.modules.timeseries.storage.Series;
 import io.granary.modules.timeseries.storage.SeriesOptions;
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.SlotCall;
 
 /** TS.INFO. It reports as a chunk as many blocks as fit into the chunk size of the series. */
@@ -40,11 +41,18 @@ final class SeriesInfo {
         boolean debug = call.argc() == 3 && call.is(2, "DEBUG");
         SeriesInfo info = new SeriesInfo(call.reply(), series);
         call.reply().map(debug ? FIELDS + 2 : FIELDS);
-        info.write(call.store().memoryUsage(call.find(call.store(), 1)), Compactions.Peers.toRead(call).active(series.links()));
+        Links links = Compactions.Peers.toRead(call).active(series.links());
+        info.write(call.store().memoryUsage(call.find(call.store(), 1)), links.isEmpty() ? links : readable(links, call.readableKeys()));
         if (debug) {
             info.field("keySelfName").bulk(call.request().bytes(), call.request().offset(1), call.request().length(1));
             info.writeChunks();
         }
+    }
+
+    private static Links readable(Links links, NameFilter keys) {
+        String source = links.source();
+        return new Links(links.key(), source != null && keys.matches(source) ? source : null,
+                links.rules().stream().filter(rule -> keys.matches(rule.destination())).toList());
     }
 
     private ReplyWriter field(String name) {

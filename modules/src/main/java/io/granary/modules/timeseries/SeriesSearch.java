@@ -7,6 +7,7 @@ import io.granary.modules.timeseries.storage.Series;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.ValueCheck;
@@ -37,7 +38,7 @@ final class SeriesSearch {
     private final Keyspace keyspace;
     private final int database;
     private final long nowMs;
-    private final boolean mayReadAll;
+    private final NameFilter readable;
     private final Runnable step;
     private final RowMemory memory;
     private final Consumer<byte[]> results;
@@ -50,13 +51,13 @@ final class SeriesSearch {
     private record Match(String key, List<Label> labels, @Nullable Sample sample) {}
 
     SeriesSearch(
-            LabelQuery query, Keyspace keyspace, int database, long nowMs, boolean mayReadAll, Runnable step, RowMemory memory,
+            LabelQuery query, Keyspace keyspace, int database, long nowMs, NameFilter readable, Runnable step, RowMemory memory,
             Consumer<byte[]> results) {
         this.query = query;
         this.keyspace = keyspace;
         this.database = database;
         this.nowMs = nowMs;
-        this.mayReadAll = mayReadAll;
+        this.readable = readable;
         this.step = step;
         this.memory = memory;
         this.results = results;
@@ -105,9 +106,7 @@ final class SeriesSearch {
     private boolean addsText(Match match) {
         boolean adds = false;
         for (String text : query.listed(match.labels)) {
-            if (!mayReadAll) {
-                return true;
-            } else if (listed.add(text)) {
+            if (listed.add(text)) {
                 memory.take((long) TEXT_OVERHEAD_BYTES + text.length());
                 adds = true;
             }
@@ -145,7 +144,7 @@ final class SeriesSearch {
         @Nullable T read(SlotStore store, long record);
     }
 
-    /** Reads a series with the lock of its slot. Returns null if it does not exist any more. */
+    /** Reads a series with the lock of its slot. Returns null if it does not exist any more, or if the client may not read it. */
     private <T> @Nullable T read(KeyTerms.Key key, Reader<T> reader) {
         step.run();
         StripeLock lock = keyspace.lock(key.slot());
@@ -153,7 +152,8 @@ final class SeriesSearch {
         try {
             SlotStore store = keyspace.store(database, key.slot());
             long record = store.findByHash(key.hash());
-            if (record == SlotStore.NONE || store.type(record) != ValueType.TIME_SERIES.code || hasExpired(store, record)) {
+            if (record == SlotStore.NONE || store.type(record) != ValueType.TIME_SERIES.code || hasExpired(store, record)
+                    || !readable.matches(store.memory(), store.keyOffset(record), store.keyLength(record))) {
                 return null;
             }
             if (!Compactions.isSeries(store, record)) {

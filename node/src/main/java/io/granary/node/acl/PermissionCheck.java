@@ -71,15 +71,6 @@ public final class PermissionCheck implements KeyVisitor {
         return new Visibility(rules, database, selector -> denial(selector, command, checked, database, databases) == null);
     }
 
-    /** Whether the user may read the key in an argument, with any command. */
-    public boolean allowsToRead(UserRules rules, Request checked, int key) {
-        request = checked;
-        return rules.selectors().stream().anyMatch(selector -> {
-            patterns = selector.keys();
-            return selector.allKeys() || allowed(key, KeyPattern.READ);
-        });
-    }
-
     private @Nullable Denial denial(Selector selector, Command<?> command, Request checked, int database, int databases) {
         List<Integer> allowed = selector.databases();
         String denied = allowed == null ? null : DatabaseRule.denied(allowed, command, checked, database, databases);

@@ -22,6 +22,7 @@ public final class BusyScript implements LongHold {
     private static final int ARGUMENT_BYTES = 24;
 
     private final String name;
+    private final String user;
     private final boolean function;
     private final boolean ofPrimary;
     private final List<byte[]> command = new ArrayList<>();
@@ -41,8 +42,9 @@ public final class BusyScript implements LongHold {
      * @param ofPrimary whether the primary of this node has sent the script
      * @param request the request that has started it
      */
-    public BusyScript(String name, boolean function, boolean ofPrimary, Request request, long startedNanos) {
+    public BusyScript(String name, String user, boolean function, boolean ofPrimary, Request request, long startedNanos) {
         this.name = name;
+        this.user = user;
         this.function = function;
         this.ofPrimary = ofPrimary;
         this.startedNanos = startedNanos;
@@ -55,6 +57,11 @@ public final class BusyScript implements LongHold {
 
     public String name() {
         return name;
+    }
+
+    /** Whether the user with this name has started the script. */
+    public boolean isOf(String userName) {
+        return user.equals(userName);
     }
 
     /** Whether this is a function of FCALL, not a script of EVAL. */

@@ -7,6 +7,7 @@ import io.granary.slots.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,12 +95,19 @@ public final class BusyScripts {
     /**
      * Stops the scripts that may be stopped: SCRIPT KILL and FUNCTION KILL.
      *
+     * @param allowed selects the scripts that the user may stop
+     * @param denied makes the error if there are only others
      * @throws CommandException with the reason if there is none
      */
-    public void kill(boolean functions) {
+    public void kill(boolean functions, Predicate<BusyScript> allowed, Supplier<CommandException> denied) {
+        List<BusyScript> all = scripts;
+        List<BusyScript> candidates = all.stream().filter(allowed).toList();
+        if (candidates.isEmpty() && !all.isEmpty()) {
+            throw denied.get();
+        }
         CommandException reason = NONE;
         boolean any = false;
-        for (BusyScript script : scripts) {
+        for (BusyScript script : candidates) {
             CommandException against = script.isOfPrimary() ? OF_PRIMARY : script.hasWritten() ? HAS_WRITTEN
                     : script.isFunction() != functions ? script.refusal() : script.kill() ? null : HAS_WRITTEN;
             if (against == null) {

@@ -5,18 +5,10 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
-import java.util.List;
+import io.granary.slots.command.KeyRights;
 
 /** Answers the requests that concern search indexes over all slots of the cluster. Every node answers them. */
 public interface ClusterIndexes {
-
-    /** What the user of a client may do with keys. */
-    @FunctionalInterface
-    interface KeyRights {
-
-        /** Whether the user may read all keys with these prefixes, and write them if {@code written}. */
-        boolean allow(List<String> prefixes, boolean written);
-    }
 
     /** Whether a request concerns such an index. Only for the databases of the cluster. */
     boolean concern(Command<?> command, Request request);

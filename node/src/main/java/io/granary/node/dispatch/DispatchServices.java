@@ -78,7 +78,7 @@ public final class DispatchServices {
     private final @Nullable SourcedKeys sources;
     private final @Nullable ClusterIndexes clusterIndexes;
     private volatile long slowNanos;
-    private volatile WritesForPrimary forPrimary = (_, _, _) -> false;
+    private volatile WritesForPrimary forPrimary = (_, _, _, _) -> false;
 
     public DispatchServices(
             Keyspace keyspace, CommandTable<NodeCall> table, CallSettingsSource callSettings, Clock clock,

@@ -27,7 +27,6 @@ import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.SlotStore;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
@@ -290,13 +289,13 @@ public class NodeCall extends SlotCall {
         if (all == null) {
             return false;
         }
-        if (isOfScript() && all.answerScript(reply(), command, request(), this::mayUseKeysWith)) {
+        if (isOfScript() && all.answerScript(reply(), command, request(), this)) {
             return true;
         }
         if (inTransaction()) {
             throw new CommandException("Cannot perform " + command.name() + ": Cannot block");
         }
-        all.answer(session(), command, request(), this::mayUseKeysWith);
+        all.answer(session(), command, request(), this);
         return true;
     }
 
@@ -315,11 +314,6 @@ public class NodeCall extends SlotCall {
     /** As {@link #mayReadAllKeys}, in a database that need not be the selected one. */
     public boolean mayReadAllKeysIn(int database) {
         return permissions.allowWithAllKeysIn(database, caller, request());
-    }
-
-    @Override
-    public boolean mayUseKeysWith(List<String> prefixes, boolean written) {
-        return permissions.allowWithPrefixes(caller, request(), prefixes, written);
     }
 
     @Override
@@ -353,9 +347,9 @@ public class NodeCall extends SlotCall {
     }
 
     @Override
-    public CommandException denied(String name) {
+    public CommandException denied(String name, String kind) {
         permissions.log(caller, Denial.Reason.KEY, context(), name);
-        return super.denied(name);
+        return super.denied(name, kind);
     }
 
     /** Records in ACL LOG that the caller may not use the command in this way, and returns the error to throw. */

@@ -15,9 +15,9 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyRights;
 import io.granary.slots.command.NameFilter;
 import io.granary.slots.keyspace.DatabaseNumbers;
-import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -130,10 +130,24 @@ final class Permissions {
                         caller.user().rules(), table.find(request), request, numbers.forClients(database), databases(caller));
     }
 
-    /** Whether the user may run the command and, besides, read all keys with these prefixes, and also write them if {@code written}. */
-    boolean allowWithPrefixes(Caller caller, Request request, List<String> prefixes, boolean written) {
-        return caller.trusted()
-                || check.allowsWithPrefixes(
-                        caller.user().rules(), table.find(request), request, database(caller), databases(caller), prefixes, written);
+    /** The rights of a request that has no call, because a replica passes it on. */
+    KeyRights rights(Caller caller, Request request) {
+        return new KeyRights() {
+            @Override
+            public NameFilter readableKeys() {
+                return names(caller, request, Visibility::readableKeys);
+            }
+
+            @Override
+            public NameFilter writableKeys() {
+                return names(caller, request, Visibility::writableKeys);
+            }
+
+            @Override
+            public CommandException denied(String name, String kind) {
+                log(caller, Denial.Reason.KEY, Context.TOPLEVEL, name);
+                return KeyRights.refusal(kind);
+            }
+        };
     }
 }

@@ -9,6 +9,7 @@ import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyRights;
 
 /** Answers requests that do not run: refused requests, bytes that are not a valid request, and HTTP. */
 final class Refusals {
@@ -92,13 +93,12 @@ final class Refusals {
             return false;
         }
         ClusterIndexes all = services.clusterIndexes(session, unit.command(), unit.request());
-        if (all == null) {
-            return services.forPrimary().forward(session, unit.command(), unit.request());
-        }
-        Permissions permissions = services.newPermissions();
+        KeyRights rights = services.newPermissions().rights(caller, unit.request());
         try {
-            all.answer(session, unit.command(), unit.request(),
-                    (prefixes, written) -> permissions.allowWithPrefixes(caller, unit.request(), prefixes, written));
+            if (all == null) {
+                return services.forPrimary().forward(session, unit.command(), unit.request(), rights);
+            }
+            all.answer(session, unit.command(), unit.request(), rights);
         } catch (CommandException refused) {
             error(refused.text());
         }

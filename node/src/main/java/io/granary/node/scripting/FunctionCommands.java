@@ -31,10 +31,12 @@ import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.command.KeyRights;
+import io.granary.slots.command.NameFilter;
+import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.HeapLimit;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -127,10 +129,12 @@ public final class FunctionCommands {
                 Command.<NodeCall>container("FUNCTION")
                         .doc("7.0.0", "Depends on subcommand.", "A container for function commands."),
                 Command.of("FUNCTION DELETE", "library-name", this::delete)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(1)", "Deletes a library and its functions.")
                         .flags(WRITE, NOSCRIPT, WHOLE_KEYSPACE)
                         .tips(ON_ALL_SHARDS),
                 Command.of("FUNCTION DUMP", "", this::dump)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(N) where N is the number of functions",
                                 "Returns all libraries as a serialized binary payload.")
                         .flags(NOSCRIPT),
@@ -143,24 +147,29 @@ public final class FunctionCommands {
                         .doc("7.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
                 Command.of("FUNCTION KILL", "", this::kill)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(1)", "Terminates a function during execution.")
                         .flags(NOSCRIPT, ALLOW_BUSY)
                         .tips("request_policy:all_shards", "response_policy:one_succeeded"),
                 Command.of("FUNCTION LIST", "[LIBRARYNAME library-name-pattern] [WITHCODE]", this::list)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(N) where N is the number of functions", "Returns information about all libraries.")
                         .flags(NOSCRIPT)
                         .tips("nondeterministic_output_order"),
                 Command.of("FUNCTION LOAD", "[REPLACE] function-code", this::load)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(1) (considering compilation time is redundant)", "Creates a library.")
                         .flags(WRITE, DENYOOM, NOSCRIPT, WHOLE_KEYSPACE)
                         .tips(ON_ALL_SHARDS),
                 Command.of("FUNCTION RESTORE", "serialized-value [FLUSH | APPEND | REPLACE]", this::restore)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(N) where N is the number of functions on the payload",
                                 "Restores all libraries from a payload.")
                         .flags(WRITE, DENYOOM, NOSCRIPT, WHOLE_KEYSPACE)
                         .arity(-3)
                         .tips(ON_ALL_SHARDS),
                 Command.of("FUNCTION STATS", "", this::stats)
+                        .reach(Reach.FILTERED)
                         .doc("7.0.0", "O(1)", "Returns information about a function during execution.")
                         .flags(NOSCRIPT, ALLOW_BUSY)
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special"));
@@ -185,6 +194,15 @@ public final class FunctionCommands {
 
     // -- changes
 
+    /** The code in a request of FUNCTION LOAD. */
+    private static LuaString code(Request request, KeyRights rights) {
+        int code = request.count() - 1;
+        HeapRoom.requireWithin(HeapLimit.LIBRARY, request.length(code));
+        LuaString text = LuaString.of(request.toBytes(code));
+        LibraryRights.requireChange(rights, FunctionLibrary.name(text));
+        return text;
+    }
+
     private void load(NodeCall call) {
         int code = call.argc() - 1;
         for (int i = 2; i < code; i++) {
@@ -193,10 +211,10 @@ public final class FunctionCommands {
             }
         }
         FunctionLibraries current = functions.current();
-        HeapRoom.requireWithin(HeapLimit.LIBRARY, call.request().length(code));
-        LuaString text = LuaString.of(call.request().toBytes(code));
+        LuaString text = code(call.request(), call);
         boolean known = mayHave(call, FunctionLibrary.name(text), text);
         FunctionLibrary library = functions.load(text, current, code > 2 || known, !call.caller().trusted());
+        LibraryRights.requireLoad(call, library);
         requireLoadable(call, library);
         current.put(library);
         changes.changed(call, List.of(library.name()));
@@ -222,6 +240,7 @@ public final class FunctionCommands {
 
     private void delete(NodeCall call) {
         String name = call.request().toText(2);
+        LibraryRights.requireChange(call, name);
         boolean removed = functions.current().remove(name);
         if (!removed && !call.caller().trusted() && !changes.isFromOthers(name)) {
             throw Errors.err("Library not found");
@@ -253,7 +272,7 @@ public final class FunctionCommands {
         if (!List.of("FLUSH", "APPEND", "REPLACE").contains(policy)) {
             throw Errors.err("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        FunctionLibraries restored = functions.loadAll(codes(call.request()));
+        FunctionLibraries restored = restored(call.request(), call);
         restored.all().forEach(library -> requireLoadable(call, library));
         Set<String> names = names(restored);
         if (policy.equals("FLUSH")) {
@@ -273,6 +292,16 @@ public final class FunctionCommands {
         call.reply().ok();
     }
 
+    /** The libraries in a request of FUNCTION RESTORE. */
+    private FunctionLibraries restored(Request request, KeyRights rights) {
+        if (request.count() > 3 && request.is(3, "FLUSH")) {
+            LibraryRights.requireAll(rights);
+        }
+        FunctionLibraries restored = functions.loadAll(codes(request));
+        restored.all().forEach(library -> LibraryRights.requireLoad(rights, library));
+        return restored;
+    }
+
     private static Set<String> names(FunctionLibraries libraries) {
         return libraries.all().stream().map(FunctionLibrary::name).collect(Collectors.toCollection(HashSet::new));
     }
@@ -290,9 +319,15 @@ public final class FunctionCommands {
 
     // -- reports
 
+    private List<FunctionLibrary> readable(NodeCall call) {
+        NameFilter keys = call.readableKeys();
+        return functions.current().all().stream().filter(library -> LibraryRights.covers(keys, library.name())).toList();
+    }
+
     private void dump(NodeCall call) {
+        List<byte[]> codes = readable(call).stream().map(library -> library.code().bytes()).toList();
         try (Arena arena = Arena.ofConfined()) {
-            call.reply().bulk(FunctionsPayload.of(functions.codes(), codecs.packsStrings(), arena).toArray(ValueLayout.JAVA_BYTE));
+            call.reply().bulk(FunctionsPayload.of(codes, codecs.packsStrings(), arena).toArray(ValueLayout.JAVA_BYTE));
         }
     }
 
@@ -311,10 +346,8 @@ public final class FunctionCommands {
                 throw Errors.err("Unknown argument " + call.request().toText(i));
             }
         }
-        Collection<FunctionLibrary> all = functions.current().all();
         Glob wanted = pattern;
-        List<FunctionLibrary> listed = wanted == null ? List.copyOf(all)
-                : all.stream().filter(library -> wanted.matches(library.name())).toList();
+        List<FunctionLibrary> listed = readable(call).stream().filter(library -> wanted == null || wanted.matches(library.name())).toList();
         call.reply().array(listed.size());
         for (FunctionLibrary library : listed) {
             describe(library, withCode, call.reply());
@@ -354,7 +387,8 @@ public final class FunctionCommands {
         ReplyWriter reply = call.reply();
         reply.map(2);
         reply.bulk("running_script");
-        if (running == null) {
+        // the request contains keys and values
+        if (running == null || !(running.isOf(call.caller().user().name()) || call.readableKeys().isAll())) {
             reply.nullBulk();
         } else {
             describe(running, reply);
@@ -363,8 +397,9 @@ public final class FunctionCommands {
         reply.map(1);
         reply.bulk("LUA");
         reply.map(2);
-        field(reply, "libraries_count", functions.current().all().size());
-        field(reply, "functions_count", functions.current().functionCount());
+        List<FunctionLibrary> libraries = readable(call);
+        field(reply, "libraries_count", libraries.size());
+        field(reply, "functions_count", libraries.stream().mapToLong(library -> library.functions().size()).sum());
     }
 
     private void describe(BusyScript running, ReplyWriter reply) {
@@ -377,7 +412,7 @@ public final class FunctionCommands {
     }
 
     private void kill(NodeCall call) {
-        contexts.busyScripts().kill(true);
+        contexts.kill(call, true);
         call.reply().ok();
     }
 }

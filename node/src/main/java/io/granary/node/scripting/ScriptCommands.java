@@ -121,6 +121,7 @@ public final class ScriptCommands {
                         .doc("5.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
                 Command.of("SCRIPT KILL", "", this::kill)
+                        .reach(Reach.FILTERED)
                         .doc("2.6.0", "O(1)", "Ends the script that runs.")
                         .flags(NOSCRIPT, ALLOW_BUSY)
                         .tips("request_policy:all_shards", "response_policy:one_succeeded"),
@@ -269,7 +270,7 @@ public final class ScriptCommands {
     }
 
     private void kill(NodeCall call) {
-        contexts.busyScripts().kill(false);
+        contexts.kill(call, false);
         call.reply().ok();
     }
 }

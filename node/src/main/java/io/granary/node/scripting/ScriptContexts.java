@@ -30,6 +30,14 @@ final class ScriptContexts {
         return busyScripts;
     }
 
+    /** SCRIPT KILL and FUNCTION KILL. A user with key patterns may stop only its own scripts. */
+    void kill(NodeCall call, boolean functions) {
+        boolean any = call.mayChangeShared();
+        String user = call.caller().user().name();
+        busyScripts.kill(functions, script -> any || script.isOf(user),
+                () -> call.deniedCommand("No permissions to kill the script of another user"));
+    }
+
     /** What the scripts share that run inside this call. */
     ScriptContext of(NodeCall call) {
         return of(call.nested(), null);

@@ -119,7 +119,8 @@ final class ScriptWatch implements Runnable {
             }
             log.warning("Slow script detected: still in execution after " + ranMs + " milliseconds. You can try killing the script"
                     + " using the " + (function ? "FUNCTION KILL" : "SCRIPT KILL") + " command. Script name is: " + name + ".");
-            busy = new BusyScript(name, function, running.caller().trusted(), running.request(), startedNanos);
+            busy = new BusyScript(
+                    name, running.caller().user().name(), function, running.caller().trusted(), running.request(), startedNanos);
             busy.wrote(waits || calls.wrote());
             busyScripts.add(busy);
         }

@@ -12,6 +12,7 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -103,11 +104,13 @@ public final class Shards {
      * Returns the parts of the reply, which together cover some slots. Not for an event loop.
      *
      * @param note what the nodes need beside the request
+     * @param readable the keys that the client may read. A node of version 0.7.0 ignores them, so the caller must filter its part
      * @param memory takes the heap for the parts
      * @throws CommandException if a node refuses the request, or if no node answers for some slot in time
      */
-    public List<Frame> ask(SlotSet slots, byte[][] request, String note, long timeoutMs, RowMemory memory) throws InterruptedException {
-        try (ShardQuestion question = new ShardQuestion(request, note, endNanos(timeoutMs), memory)) {
+    public List<Frame> ask(SlotSet slots, byte[][] request, String note, NameFilter readable, long timeoutMs, RowMemory memory)
+            throws InterruptedException {
+        try (ShardQuestion question = new ShardQuestion(request, note, readable, endNanos(timeoutMs), memory)) {
             return ask(slots, question, timeoutMs);
         }
     }
@@ -151,7 +154,7 @@ public final class Shards {
             }
         }
         for (Map.Entry<String, SlotSet> each : migrating.entrySet()) {
-            found.add(askTarget(each.getKey(), new SlotQuestion(each.getValue(), true), question));
+            found.add(askTarget(each.getKey(), new SlotQuestion(each.getValue(), true, question.readable), question));
         }
         return found;
     }
@@ -203,8 +206,8 @@ public final class Shards {
 
     /** Asks a single node. Returns null if it does not answer. */
     public @Nullable Frame askNode(NodeView node, byte[][] request, String note, RowMemory memory) {
-        try (ShardQuestion question = new ShardQuestion(request, note, endNanos(NODE_TIMEOUT_MS), memory)) {
-            return askNode(node, question, new SlotQuestion(SlotSet.EMPTY, false));
+        try (ShardQuestion question = new ShardQuestion(request, note, NameFilter.ALL, endNanos(NODE_TIMEOUT_MS), memory)) {
+            return askNode(node, question, new SlotQuestion(SlotSet.EMPTY, false, NameFilter.ALL));
         }
     }
 
@@ -240,11 +243,11 @@ public final class Shards {
                 if (node.id().equals(now.myself().id())) {
                     mine = wanted;
                 } else {
-                    begin(node, question, new SlotQuestion(wanted, false), asked);
+                    begin(node, question, new SlotQuestion(wanted, false, question.readable), asked);
                 }
             }
             if (!mine.isEmpty()) {
-                Part part = askMyself(question, new SlotQuestion(mine, false));
+                Part part = askMyself(question, new SlotQuestion(mine, false, question.readable));
                 if (part != null) {
                     parts.add(part);
                 }
@@ -298,18 +301,20 @@ public final class Shards {
     private static final class Asked {
 
         private final NodeView node;
+        private final SlotQuestion wanted;
         private final NodeConnection connection;
         private boolean answered;
 
-        Asked(NodeView node, NodeConnection connection) {
+        Asked(NodeView node, SlotQuestion wanted, NodeConnection connection) {
             this.node = node;
+            this.wanted = wanted;
             this.connection = connection;
         }
     }
 
     private void begin(NodeView node, ShardQuestion question, SlotQuestion wanted, List<Asked> asked) {
         try {
-            Asked one = new Asked(node, others.take(node));
+            Asked one = new Asked(node, wanted, others.take(node));
             asked.add(one);
             one.connection.guard(question::admit);
             one.connection.begin(question.encode(subcommand, wanted));
@@ -328,7 +333,9 @@ public final class Shards {
                 if (reply != null) {
                     asked.answered = true;
                     others.give(asked.node, asked.connection);
-                    return reply;
+                    return knowsNoPatterns(asked.wanted, reply)
+                            ? askNode(asked.node, question, new SlotQuestion(asked.wanted.slots(), asked.wanted.imported(), NameFilter.ALL))
+                            : reply;
                 }
                 ClusterView now = view.get();
                 NodeView present = now == null ? null : now.node(asked.node.id());
@@ -342,6 +349,11 @@ public final class Shards {
             question.failed(asked.node.address() + ": " + failure.getMessage());
         }
         return null;
+    }
+
+    /** Whether a node of version 0.7.0 has refused the patterns of the client. */
+    private static boolean knowsNoPatterns(SlotQuestion wanted, Frame reply) {
+        return !wanted.readable().isAll() && reply.isError() && reply.text().equals(SlotQuestion.INVALID.text());
     }
 
     /** The node that is asked for the slots of a primary that does not run Granary: its replicas in turn, or itself if it has none. */

@@ -14,6 +14,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.KeyRights;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Set;
@@ -43,8 +44,9 @@ final class FunctionsForPrimary implements WritesForPrimary {
     }
 
     @Override
-    public boolean forward(ClientSession session, Command<?> command, Request request) {
-        if (!COMMANDS.contains(command.fullName()) || !sharing.shares(SharedKind.LIBRARY)) {
+    public boolean forward(ClientSession session, Command<?> command, Request request, KeyRights rights) {
+        // the primary sees only the user of this node
+        if (!COMMANDS.contains(command.fullName()) || !sharing.shares(SharedKind.LIBRARY) || !rights.writableKeys().isAll()) {
             return false;
         }
         ClusterView now = view.get();

@@ -35,6 +35,11 @@ public final class NameFilter {
         return this == ALL;
     }
 
+    /** The characters of the name are its bytes. */
+    public boolean matches(String name) {
+        return isAll() || matches(name.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
     public boolean matches(byte[] name) {
         return matches(name, name.length);
     }

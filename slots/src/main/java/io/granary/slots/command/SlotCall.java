@@ -17,7 +17,6 @@ import io.granary.slots.tree.Trees;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each thread that runs commands reuses one instance for all its calls, so that a call allocates nothing. The dispatcher holds
  * the locks of all keys that the request names while the body runs. {@code now} does not change during a call.
  */
-public class SlotCall extends KeyLookup {
+public class SlotCall extends KeyLookup implements KeyRights {
 
     /** Strings up to this length have encoding {@code embstr}. */
     public static final int EMBEDDED_BYTES_MAX = 44;
@@ -433,14 +432,6 @@ public class SlotCall extends KeyLookup {
     }
 
     /**
-     * Whether the caller has permission to run the request and to read all keys with these prefixes, and to write them if {@code written}.
-     * Search indexes need this. The characters of a prefix are its bytes.
-     */
-    public boolean mayUseKeysWith(List<String> prefixes, boolean written) {
-        return true;
-    }
-
-    /**
      * Whether the request concerns a search index over all slots of a cluster. Then the client gets its reply from there, and the body
      * returns at once.
      */
@@ -461,11 +452,13 @@ public class SlotCall extends KeyLookup {
     // ---- for commands whose reach is FILTERED ----
 
     /** The keys that the caller may read in the selected database. A reply must not contain any other name. */
+    @Override
     public NameFilter readableKeys() {
         return NameFilter.ALL;
     }
 
     /** The keys that the caller may change with this request. Other named objects belong to the caller if their names match. */
+    @Override
     public NameFilter writableKeys() {
         return NameFilter.ALL;
     }
@@ -485,8 +478,13 @@ public class SlotCall extends KeyLookup {
         return true;
     }
 
-    /** Records in ACL LOG that the caller has no permission for a key or another named object, and returns the error to throw. */
-    public CommandException denied(String name) {
-        return new CommandException("NOPERM No permissions to access a key");
+    /** Records in ACL LOG that the caller has no permission for a key, and returns the error to throw. */
+    public final CommandException denied(String key) {
+        return denied(key, "a key");
+    }
+
+    @Override
+    public CommandException denied(String name, String kind) {
+        return KeyRights.refusal(kind);
     }
 }

@@ -11,6 +11,7 @@ import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.util.Arrays;
@@ -26,6 +27,7 @@ final class ClientSearch implements AllShards {
 
     private final byte[][] arguments;
     private final Request request;
+    private final NameFilter readable;
     private final BooleanSupplier connected;
     private final Shards shards;
     private final KnownStatistics known;
@@ -35,9 +37,11 @@ final class ClientSearch implements AllShards {
     private @Nullable String sum;
 
     /** @param connected whether the client is still there */
-    ClientSearch(byte[][] arguments, BooleanSupplier connected, Shards shards, KnownStatistics known, HeapShare share) {
+    ClientSearch(
+            byte[][] arguments, NameFilter readable, BooleanSupplier connected, Shards shards, KnownStatistics known, HeapShare share) {
         this.arguments = arguments;
         request = InternalRequests.of(arguments);
+        this.readable = readable;
         this.connected = connected;
         this.shards = shards;
         this.known = known;
@@ -56,7 +60,12 @@ final class ClientSearch implements AllShards {
 
     /** Another request of the same client. */
     ClientSearch with(byte[][] other) {
-        return new ClientSearch(other, connected, shards, known, share);
+        return new ClientSearch(other, readable, connected, shards, known, share);
+    }
+
+    /** The same request without the restrictions of the user. The client must not get the result. */
+    ClientSearch withAllKeys() {
+        return new ClientSearch(arguments, NameFilter.ALL, connected, shards, known, share);
     }
 
     /** The same request with further options. */
@@ -114,7 +123,7 @@ final class ClientSearch implements AllShards {
         long usedBefore = memory.used();
         while (true) {
             try {
-                return shards.ask(SlotSet.ALL, words, statistics, timeoutMs(request), memory);
+                return shards.ask(SlotSet.ALL, words, statistics, readable, timeoutMs(request), memory);
             } catch (CommandException failure) {
                 boolean timed = MergedSearch.timeoutMs(request) > 0;
                 if (failure.text().startsWith(Shards.TIMED_OUT)) {

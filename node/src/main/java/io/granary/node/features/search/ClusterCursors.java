@@ -7,7 +7,6 @@ import io.granary.modules.search.MergedAggregations;
 import io.granary.modules.search.index.Catalog;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.client.ClientSession;
-import io.granary.node.dispatch.ClusterIndexes.KeyRights;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shards.Shards;
 import io.granary.node.system.Clock;
@@ -15,6 +14,7 @@ import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.KeyRights;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ final class ClusterCursors {
 
     /** Answers a client, if need be with the help of the node that has the cursor. */
     LaterReplies.Work answer(Request request, byte[][] arguments, KeyRights rights) {
-        List<String> indexes = definitions.readable(rights);
+        List<String> indexes = definitions.readable(rights.readableKeys());
         long first = number(request) >>> NUMBER_BITS << NUMBER_BITS;
         return (reply, memory) -> {
             ClusterView now = view.get();
@@ -116,7 +116,7 @@ final class ClusterCursors {
      */
     void answerNode(ClientSession session, Request request, String note, KeyRights rights) {
         List<String> words = Catalog.decode(note);
-        List<String> indexes = new ArrayList<>(definitions.readable(rights));
+        List<String> indexes = new ArrayList<>(definitions.readable(rights.readableKeys()));
         indexes.retainAll(words.subList(1, words.size()));
         replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, memory) -> {
             CommandException[] refused = new CommandException[1];

@@ -13,6 +13,7 @@ import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.MergedSpellCheck;
 import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.ProfileCommand;
+import io.granary.modules.search.SearchRights;
 import io.granary.modules.search.SearchText;
 import io.granary.modules.search.ShardOptions;
 import io.granary.modules.search.SynonymCommands;
@@ -20,7 +21,6 @@ import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.ClusterIndexes;
-import io.granary.node.dispatch.ClusterIndexes.KeyRights;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shards.Shards;
 import io.granary.node.system.Clock;
@@ -30,16 +30,19 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.KeyRights;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +61,9 @@ final class ClusterSearch implements ClusterIndexes {
     private static final Set<String> WAITING = Set.of(
             "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile", "ft.tagvals", "ft.spellcheck", "ft.dropindex");
 
+    /** These need permission to write the keys of the index. */
+    private static final Set<String> CHANGING = Set.of(
+            "ft.alter", "ft.synupdate", "ft.dropindex", "ft.aliasadd", "ft.aliasupdate", "ft.aliasdel");
     /** The argument with the name of the index, or with an alias. */
     private static final Map<String, Integer> NAMES = Map.ofEntries(
             Map.entry("ft.search", 1), Map.entry("ft.aggregate", 1), Map.entry("ft.hybrid", 1), Map.entry("ft.info", 1),
@@ -135,15 +141,16 @@ final class ClusterSearch implements ClusterIndexes {
         byte[][] arguments = new byte[request.count()][];
         Arrays.setAll(arguments, i -> HeapRoom.copy(request, i));
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
-        ClientSearch search = new ClientSearch(arguments, session::isConnected, shards, statistics, share);
+        NameFilter readable = rights.readableKeys();
+        ClientSearch search = new ClientSearch(arguments, readable, session::isConnected, shards, statistics, share);
         Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {
-            case "ft._list" -> (reply, memory) -> replySet(reply, texts(search.ask(memory), definitions.names()));
+            case "ft._list" -> (reply, memory) -> replySet(reply, names(definitions.readable(readable), search.ask(memory), readable));
             case "ft.create" -> withFreeName(search, Definitions.EXISTS, definitions.create(copy, rights));
             case "ft.cursor|read", "ft.cursor|del" -> cursors.answer(copy, arguments, rights);
-            case "ft.dictadd" -> dictionaries.add(copy);
-            case "ft.dictdel" -> dictionaries.delete(copy);
-            case "ft.dictdump" -> dictionaries.dump(copy);
+            case "ft.dictadd" -> dictionaries.add(copy, rights);
+            case "ft.dictdel" -> dictionaries.delete(copy, rights);
+            case "ft.dictdump" -> dictionaries.dump(copy, rights);
             default -> {
                 Definition definition = definition(copy, command, rights);
                 yield of(command.fullName(), definition, search.with(options.of(copy, session.resp3() && definition.json())), rights);
@@ -163,7 +170,7 @@ final class ClusterSearch implements ClusterIndexes {
         if (definition == null) {
             throw new CommandException(InfoCommand.UNKNOWN_IN_SCRIPT);
         }
-        Definitions.require(rights, definition, false);
+        SearchRights.requireRead(rights, definition);
         InfoCommand.writeDefinition(reply, definition);
         return true;
     }
@@ -175,15 +182,23 @@ final class ClusterSearch implements ClusterIndexes {
             String refusal = REFUSALS.get(command.fullName());
             throw new CommandException(refusal == null ? name + ": no such index" : refusal);
         }
-        Definitions.require(rights, definition, false);
+        requireRights(definition, CHANGING.contains(command.fullName()), rights);
         return definition;
+    }
+
+    private static void requireRights(Definition definition, boolean changes, KeyRights rights) {
+        if (changes) {
+            SearchRights.requireChange(rights, definition);
+        } else {
+            SearchRights.requireRead(rights, definition);
+        }
     }
 
     /** Refuses another node whose user may not use the keys of the index. */
     void requireRights(Request request, KeyRights rights) {
         Definition definition = request.count() > 1 ? definitions.find(SearchText.of(request, 1)) : null;
         if (definition != null) {
-            Definitions.require(rights, definition, request.is(0, "FT.DROPINDEX"));
+            requireRights(definition, LocalSearches.deletes(request), rights);
         }
     }
 
@@ -214,18 +229,17 @@ final class ClusterSearch implements ClusterIndexes {
                 };
             }
             case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, search.ask(memory));
-            case "ft.tagvals" -> (reply, memory) -> replySet(reply, texts(search.ask(memory), Set.of()).stream().sorted().toList());
+            case "ft.tagvals" -> (reply, memory) -> replySet(reply, sortedTexts(search.ask(memory)));
             case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, search.ask(memory).getFirst());
             case "ft.synupdate" -> definitions.addSynonyms(definition, request);
             case "ft.syndump" -> (reply, _) -> SynonymCommands.write(reply, definitions.synonyms(definition));
             case "ft.spellcheck" -> {
-                MergedSpellCheck merged = new MergedSpellCheck(request, dictionaries::find);
+                MergedSpellCheck merged = new MergedSpellCheck(request, name -> dictionaries.find(name, rights));
                 yield (reply, memory) -> merged.write(reply, search.ask(memory));
             }
             case "ft.alter" -> definitions.alter(definition, request);
             case "ft.dropindex" -> {
                 boolean withKeys = IndexCommands.dropsKeys(request);
-                Definitions.require(rights, definition, withKeys);
                 yield (reply, memory) -> {
                     if (withKeys) {
                         search.ask(memory);
@@ -247,15 +261,19 @@ final class ClusterSearch implements ClusterIndexes {
         String name = SearchText.of(search.request(), 1);
         return (reply, memory) -> {
             if (Definition.hasTag(name) && definitions.find(name) == null
-                    && texts(search.ask(NodeSearch.ALL_NAMES, memory), Set.of()).contains(name)) {
+                    && sortedTexts(search.withAllKeys().ask(NodeSearch.ALL_NAMES, memory)).contains(name)) {
                 throw taken;
             }
             naming.write(reply, memory);
         };
     }
 
-    private static Set<String> texts(List<Frame> parts, Set<String> more) {
-        Set<String> texts = new LinkedHashSet<>(more);
+    private static List<String> names(List<String> ofAllSlots, List<Frame> parts, NameFilter readable) {
+        return Stream.concat(ofAllSlots.stream(), parts.stream().flatMap(part -> NodeSearch.names(part, readable))).distinct().toList();
+    }
+
+    private static Set<String> sortedTexts(List<Frame> parts) {
+        Set<String> texts = new TreeSet<>();
         for (Frame part : parts) {
             part.items().forEach(each -> texts.add(each.text()));
         }

@@ -1,6 +1,7 @@
 package io.granary.node.features.search;
 
 import io.granary.modules.search.IndexCommands;
+import io.granary.modules.search.SearchRights;
 import io.granary.modules.search.SearchText;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.index.Index;
@@ -8,11 +9,12 @@ import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.text.Synonyms;
-import io.granary.node.dispatch.ClusterIndexes.KeyRights;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.KeyRights;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.List;
@@ -46,21 +48,15 @@ final class Definitions {
         return Definition.parse(SearchText.of(request, 1), Words.of(request, 2).all());
     }
 
-    static void require(KeyRights rights, Definition definition, boolean written) {
-        if (!rights.allow(definition.prefixes(), written)) {
-            throw new CommandException("NOPERM No permissions to access the keys of the index " + definition.name());
-        }
-    }
-
     Set<String> names() {
         return shared.present().indexes().keySet();
     }
 
     /** The names of the indexes whose keys a user may read. */
-    List<String> readable(KeyRights rights) {
-        return names().stream().filter(name -> {
+    List<String> readable(NameFilter keys) {
+        return keys.isAll() ? List.copyOf(names()) : names().stream().filter(name -> {
             Definition definition = find(name);
-            return definition != null && rights.allow(definition.prefixes(), false);
+            return definition != null && SearchRights.covers(keys, definition);
         }).toList();
     }
 
@@ -84,7 +80,7 @@ final class Definitions {
     LaterReplies.Work create(Request request, KeyRights rights) {
         Definition definition = parse(request);
         VamanaOptions.requireRelevant(definition.arguments());
-        require(rights, definition, false);
+        SearchRights.requireCreate(rights, definition);
         return (reply, _) -> {
             if (find(definition.name()) != null) {
                 throw EXISTS;
@@ -159,7 +155,7 @@ final class Definitions {
             if (!replaces) {
                 throw ALIAS_EXISTS;
             }
-            require(rights, former, false);
+            SearchRights.requireChange(rights, former);
         }
         return (reply, _) -> {
             shared.putAlias(alias, index);

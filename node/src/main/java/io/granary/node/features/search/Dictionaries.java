@@ -1,6 +1,7 @@
 package io.granary.node.features.search;
 
 import io.granary.modules.search.IndexCommands;
+import io.granary.modules.search.SearchRights;
 import io.granary.modules.search.SearchText;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
@@ -8,6 +9,7 @@ import io.granary.node.shards.LaterReplies;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.KeyRights;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,17 +39,16 @@ final class Dictionaries {
     }
 
     /** The words of a dictionary; null if there is none with this name. */
-    @Nullable List<String> find(String name) {
-        return shared.present().dictionaries().get(name);
+    @Nullable List<String> find(String name, KeyRights rights) {
+        return shared.present().dictionaries().get(SearchRights.readableDictionary(rights, name));
     }
 
     private Set<String> words(String name) {
-        List<String> words = find(name);
-        return new LinkedHashSet<>(words == null ? List.of() : words);
+        return new LinkedHashSet<>(shared.present().dictionaries().getOrDefault(name, List.of()));
     }
 
-    LaterReplies.Work add(Request request) {
-        String name = SearchText.of(request, 1);
+    LaterReplies.Work add(Request request, KeyRights rights) {
+        String name = SearchRights.writableDictionary(rights, SearchText.of(request, 1));
         List<String> added = Words.of(request, 2).all();
         return (reply, _) -> {
             Set<String> all = words(name);
@@ -65,8 +66,8 @@ final class Dictionaries {
         };
     }
 
-    LaterReplies.Work delete(Request request) {
-        String name = SearchText.of(request, 1);
+    LaterReplies.Work delete(Request request, KeyRights rights) {
+        String name = SearchRights.writableDictionary(rights, SearchText.of(request, 1));
         Set<String> deleted = Set.copyOf(Words.of(request, 2).all());
         return (reply, _) -> {
             long found = words(name).stream().filter(deleted::contains).count();
@@ -79,8 +80,8 @@ final class Dictionaries {
         };
     }
 
-    LaterReplies.Work dump(Request request) {
-        String name = SearchText.of(request, 1);
+    LaterReplies.Work dump(Request request, KeyRights rights) {
+        String name = SearchRights.readableDictionary(rights, SearchText.of(request, 1));
         return (reply, _) -> IndexCommands.replySet(reply, words(name).stream().sorted().toList());
     }
 }

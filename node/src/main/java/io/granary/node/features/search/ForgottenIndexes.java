@@ -11,6 +11,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.HeapShare;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +99,6 @@ final class ForgottenIndexes {
 
     private List<Frame> ask(RowMemory memory, String... words) throws InterruptedException {
         byte[][] request = Stream.of(words).map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toArray(byte[][]::new);
-        return shards.ask(SlotSet.ALL, request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
+        return shards.ask(SlotSet.ALL, request, ClusterStatistics.NONE, NameFilter.ALL, TIMEOUT_MS, memory);
     }
 }

@@ -2,7 +2,6 @@ package io.granary.node.features.search;
 
 import io.granary.gossip.ClusterView;
 import io.granary.modules.search.NodeSearch;
-import io.granary.modules.search.SearchText;
 import io.granary.modules.search.index.Catalog;
 import io.granary.modules.search.index.LinkWriter;
 import io.granary.modules.search.index.NodeIndexes;
@@ -285,12 +284,14 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
                     throw SearchCall.LongerException.INSTANCE;
                 }
             }
+            SearchCall call = new SearchCall(
+                    keyspace, reply, settings.get(), random, search.asked.readable(), clock, search.endMs, stepsEndNanos);
             if (deletes(request)) {
-                delete(SearchText.of(request, 1), served);
+                call.begin(request, 0, 0, clock.unixMs());
+                delete(call, served);
                 reply.ok();
                 return;
             }
-            SearchCall call = new SearchCall(keyspace, reply, settings.get(), random, clock, search.endMs, stepsEndNanos);
             call.begin(request, 0, 0, nowMs);
             replies.withinLimit(() -> NodeSearch.run(call, indexes, served, search.statistics));
         } catch (CommandException failure) {
@@ -332,9 +333,9 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     }
 
     /** Deletes the keys of an index: FT.DROPINDEX with DD. */
-    private void delete(String index, SlotSet slots) {
+    private void delete(SearchCall call, SlotSet slots) {
         try (BackgroundCommands changes = writes.get()) {
-            NodeSearch.forEachKey(indexes, index, slots, clock.unixMs(), key -> {
+            NodeSearch.forEachKey(call, indexes, slots, key -> {
                 byte[] name = key.getBytes(StandardCharsets.ISO_8859_1);
                 if (!changes.inOwnSlot(Slot.of(name), () -> changes.run(DELETE, name))) {
                     throw new CommandException("ERR a node cannot delete keys now. The index still exists");

@@ -5,6 +5,7 @@ import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SearchSettings;
 import io.granary.slots.command.SlotCall;
@@ -28,6 +29,7 @@ final class SearchCall extends SlotCall {
         }
     }
 
+    private final NameFilter readable;
     private final Clock clock;
     private final long endMs;
     private final long stepsEndNanos;
@@ -38,9 +40,10 @@ final class SearchCall extends SlotCall {
      * @param stepsEndNanos after this time, no further step begins; {@link #ANY_TIME} for no limit
      */
     SearchCall(
-            Keyspace keyspace, ReplyWriter reply, SearchSettings settings, RandomGenerator random, Clock clock, long endMs,
-            long stepsEndNanos) {
+            Keyspace keyspace, ReplyWriter reply, SearchSettings settings, RandomGenerator random, NameFilter readable, Clock clock,
+            long endMs, long stepsEndNanos) {
         super(keyspace, reply, CallSettings.DEFAULT.with(settings.ofShard()), random);
+        this.readable = readable;
         this.clock = clock;
         this.endMs = endMs;
         this.stepsEndNanos = stepsEndNanos;
@@ -49,6 +52,12 @@ final class SearchCall extends SlotCall {
     /** Whether a thread that others wait for must not take a further step. */
     static boolean isOver(Clock clock, long stepsEndNanos) {
         return stepsEndNanos != ANY_TIME && clock.nanos() - stepsEndNanos >= 0;
+    }
+
+    /** Those of the client, which the node that asks has sent. */
+    @Override
+    public NameFilter readableKeys() {
+        return readable;
     }
 
     @Override

@@ -132,10 +132,13 @@ public final class SearchService implements NodeFeature {
         Request copy = InternalRequests.of(request);
         String note = new String(HeapRoom.copy(call.request(), 3), StandardCharsets.ISO_8859_1);
         if (copy.is(0, "FT.CURSOR")) {
-            cursors.answerNode(call.session(), copy, note, call::mayUseKeysWith);
+            cursors.answerNode(call.session(), copy, note, call);
             return;
         }
-        search.requireRights(copy, call::mayUseKeysWith);
+        if (copy.is(0, "FT._LIST") && !call.countedKeys().isAll()) {
+            throw call.denied("*", "all keys, which CLUSTER SEARCH needs to list the indexes");
+        }
+        search.requireRights(copy, call);
         ClientSession session = call.session();
         BlockedClient client = LaterReplies.block(session, 0);
         ConfirmedReads confirmed = reads.get();

@@ -7,8 +7,6 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.gossip.ClusterView;
 import io.granary.modules.timeseries.LabelQuery;
-import io.granary.node.acl.PermissionCheck;
-import io.granary.node.acl.UserRules;
 import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.ConfirmedReads;
@@ -33,11 +31,11 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.NameFilter;
+import io.granary.slots.command.Reach;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.packed.NativeBytes;
 import io.netty.buffer.ByteBufAllocator;
-import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +43,6 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,26 +64,6 @@ public final class LabelQueries implements NodeFeature {
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, NodeConnector connector,
             Supplier<ConfirmedReads> reads, Supplier<ByteBufAllocator> allocator, Clock clock, Faults faults) {}
-
-    /** What a node needs to know of the client. */
-    private record Scope(int database, boolean mayReadAll) {
-
-        Scope(NodeCall call) {
-            this(call.database(), call.mayReadAllKeys());
-        }
-
-        static Scope parse(String note, Keyspace keyspace) {
-            Scope scope = note.matches("[01]\\d{1,9}") ? new Scope(Integer.parseInt(note.substring(1)), note.startsWith("1")) : null;
-            if (scope == null || scope.database >= keyspace.databases()) {
-                throw Errors.DB_INDEX_OUT_OF_RANGE;
-            }
-            return scope;
-        }
-
-        String note() {
-            return (mayReadAll ? "1" : "0") + database;
-        }
-    }
 
     private final Keyspace keyspace;
     private final Services services;
@@ -123,6 +100,7 @@ public final class LabelQueries implements NodeFeature {
                             .flags(ADMIN, READONLY, NOSCRIPT, NO_MULTI)));
             rows.add(Command.<NodeCall>of("TIMESERIES.REFRESHCLUSTER", "", call -> call.reply().ok()).group(Group.TIMESERIES)
                     .doc("1.6.0", "O(1)", "Does nothing, because label queries always use the current topology.")
+                    .reach(Reach.REQUEST)
                     .flags(NOSCRIPT));
         }
         return rows;
@@ -132,36 +110,39 @@ public final class LabelQueries implements NodeFeature {
 
     private void answer(NodeCall call, LabelQuery.Kind kind) {
         LabelQuery query = new LabelQuery(kind, call.request());
-        Scope scope = new Scope(call);
-        Predicate<String> readable = scope.mayReadAll ? _ -> true : readableKeys(call.caller().user().rules());
-        boolean distributed = keyspace.numbers().areDistributed(scope.database);
+        int database = call.database();
+        NameFilter readable = call.readableKeys();
+        boolean distributed = keyspace.numbers().areDistributed(database);
         if (call.inTransaction()) {
             if (distributed) {
                 throw IN_TRANSACTION;
             }
             try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
-                query.reply(call.reply(), searchAll(query, scope, call.nowMs(), memory), readable, memory);
+                query.reply(call.reply(), searchAll(query, database, readable, call.nowMs(), memory), readable, memory);
             }
             return;
         }
         byte[][] request = arguments(call.request(), 0);
         request[0] = (PREFIX + kind).getBytes(StandardCharsets.US_ASCII);
-        SlotSet slots = distributed ? SlotSet.ALL : SlotSet.of(keyspace.numbers().homeSlot(scope.database));
+        SlotSet slots = distributed ? SlotSet.ALL : SlotSet.of(keyspace.numbers().homeSlot(database));
+        String note = note(database, readable);
         replies.answer(call.session(), 0, replies.repeatedForMemory((reply, memory) -> query.reply(reply,
-                keyspace.clustered() ? results(shards.ask(slots, request, scope.note(), Shards.NODE_TIMEOUT_MS, memory))
-                        : searchAll(query, scope, services.clock.unixMs(), memory),
+                keyspace.clustered() ? results(shards.ask(slots, request, note, readable, Shards.NODE_TIMEOUT_MS, memory))
+                        : searchAll(query, database, readable, services.clock.unixMs(), memory),
                 readable, memory)));
     }
 
-    private static Predicate<String> readableKeys(UserRules rules) {
-        PermissionCheck check = new PermissionCheck();
-        NativeBytes bytes = NativeBytes.lasting();
-        Request request = new Request();
-        return key -> {
-            request.begin(bytes.resize(key.length()).copyFrom(MemorySegment.ofArray(key.getBytes(StandardCharsets.ISO_8859_1))));
-            request.add(0, key.length());
-            return check.allowsToRead(rules, request, 0);
-        };
+    /** The first digit tells a node of version 0.7.0 whether it may omit a series whose labels another one has. */
+    private static String note(int database, NameFilter readable) {
+        return (readable.isAll() ? "1" : "0") + database;
+    }
+
+    private int database(String note) {
+        int database = note.matches("[01]\\d{1,9}") ? Integer.parseInt(note.substring(1)) : -1;
+        if (database < 0 || database >= keyspace.databases()) {
+            throw Errors.DB_INDEX_OUT_OF_RANGE;
+        }
+        return database;
     }
 
     private static byte[][] arguments(Request request, int first) {
@@ -172,20 +153,20 @@ public final class LabelQueries implements NodeFeature {
         return parts.stream().flatMap(part -> part.items().stream()).map(result -> ((Frame.Bulk) result).bytes()).toList();
     }
 
-    private List<byte[]> searchAll(LabelQuery query, Scope scope, long nowMs, RowMemory memory) {
+    private List<byte[]> searchAll(LabelQuery query, int database, NameFilter readable, long nowMs, RowMemory memory) {
         List<byte[]> results = new ArrayList<>();
-        search(query, scope, SlotSet.ALL, nowMs, result -> {
+        search(query, database, readable, SlotSet.ALL, nowMs, result -> {
             memory.take(result.length);
             results.add(result);
         });
         return results;
     }
 
-    private void search(LabelQuery query, Scope scope, SlotSet slots, long nowMs, Consumer<byte[]> results) {
+    private void search(LabelQuery query, int database, NameFilter readable, SlotSet slots, long nowMs, Consumer<byte[]> results) {
         running.readLock().lock();
         try {
             requireOpen();
-            query.search(keyspace, scope.database, slots, nowMs, scope.mayReadAll, this::requireOpen, results);
+            query.search(keyspace, database, slots, nowMs, readable, this::requireOpen, results);
         } finally {
             running.readLock().unlock();
         }
@@ -201,7 +182,7 @@ public final class LabelQueries implements NodeFeature {
 
     private void answerNode(NodeCall call) {
         if (!call.mayReadAllKeys()) {
-            throw new CommandException("NOPERM CLUSTER " + SUBCOMMAND + " needs permission to read all keys");
+            throw call.denied("*", "all keys, which CLUSTER " + SUBCOMMAND + " needs");
         }
         SlotQuestion asked = SlotQuestion.of(call.request().toText(2));
         String note = call.request().toText(3);
@@ -224,10 +205,10 @@ public final class LabelQueries implements NodeFeature {
         long mark = reply.buffer().mark();
         LabelQuery query = new LabelQuery(Stream.of(LabelQuery.Kind.values()).filter(kind -> request.is(0, PREFIX + kind))
                 .findFirst().orElseThrow(() -> Errors.SYNTAX), request);
-        Scope scope = Scope.parse(note, keyspace);
+        int database = database(note);
         served.answerByKey(reply, asked, slots -> {
             long[] count = {0};
-            search(query, scope, slots, services.clock.unixMs(), result -> {
+            search(query, database, asked.readable(), slots, services.clock.unixMs(), result -> {
                 reply.bulk(result);
                 count[0]++;
             });

@@ -17,6 +17,7 @@ import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
@@ -80,7 +81,7 @@ class LocalSearchesTest {
     private static CompletableFuture<String> begin(LocalSearches searches, String... words) {
         CompletableFuture<String> thread = new CompletableFuture<>();
         searches.search(InternalRequests.of(Arrays.stream(words).map(LocalSearchesTest::bytes).toArray(byte[][]::new)),
-                new SlotQuestion(SlotSet.ALL, false), ClusterStatistics.NONE, reply -> {
+                new SlotQuestion(SlotSet.ALL, false, NameFilter.ALL), ClusterStatistics.NONE, reply -> {
                     reply.release();
                     thread.complete(Thread.currentThread().getName());
                 });
@@ -130,7 +131,8 @@ class LocalSearchesTest {
         try (Keyspace keyspace = new Keyspace(NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64)) {
             LocalSearches searches = searches(keyspace, Clock.SYSTEM);
             searches.close();
-            searches.search(InternalRequests.of(bytes("FT.SEARCH"), bytes("books"), bytes("*")), new SlotQuestion(SlotSet.ALL, false),
+            searches.search(InternalRequests.of(bytes("FT.SEARCH"), bytes("books"), bytes("*")),
+                    new SlotQuestion(SlotSet.ALL, false, NameFilter.ALL),
                     ClusterStatistics.NONE, reply -> {
                         answers.add(reply.toString(StandardCharsets.US_ASCII));
                         reply.release();

@@ -49,7 +49,7 @@ class ProtectedSearchTest {
                     "FT.HYBRID books SEARCH x VSIM @v x", "FT.ALTER books SCHEMA ADD x TAG", "FT.ALIASLIST books")) {
                 assertThat(stranger.ask(request.split(" ")).text()).as(request).startsWith("NOPERM");
             }
-            assertThat(stranger.ask("EVAL", "return redis.pcall('FT.INFO', 'books')", "0").text()).contains("keys of the index books");
+            assertThat(stranger.ask("EVAL", "return redis.pcall('FT.INFO', 'books')", "0").text()).contains("keys of the index");
             String cursor = admin.ask("FT.AGGREGATE", "books", "*", "WITHCURSOR", "COUNT", "5").items().getLast().text();
             assertThat(stranger.ask("FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found");
             assertThat(stranger.ask("CLUSTER", "SEARCH", "", "1:3,5:books,", "FT.CURSOR", "READ", "books", cursor).text())

@@ -114,8 +114,8 @@ class LabelQueriesTest {
             List.of("TS.ADD mine 1 1 LABELS kind cpu owner me", "TS.ADD other 1 1 LABELS kind cpu owner you",
                     "ACL SETUSER reader on nopass %R~mine +@timeseries", "AUTH reader x").forEach(request -> ask(client, request));
             assertThat(ask(client, "TS.MGET FILTER owner=me").items()).hasSize(1);
-            assertThat(ask(client, "TS.MGET FILTER kind=cpu").text()).startsWith("NOPERM");
-            assertThat(ask(client, "TS.MRANGE - + FILTER kind=cpu GROUPBY kind REDUCE sum").text()).startsWith("NOPERM");
+            assertThat(ask(client, "TS.MGET FILTER kind=cpu").items()).hasSize(1);
+            assertThat(client.cli("TS.MRANGE - + FILTER kind=cpu GROUPBY kind REDUCE sum".split(" "))).endsWith("2) 1");
             assertThat(ask(client, "TS.QUERYLABELS VALUES owner").items()).map(Frame::text).containsExactly("me");
         }
     }
