@@ -34,10 +34,15 @@ public final class Visibility {
         return keys(rules.selectors().stream().filter(allowsRequest), KeyPattern.WRITE);
     }
 
-    /** The readable keys, or all keys if the user has no key pattern. */
+    /** The readable keys, or all keys if the user has no key pattern or may replicate all data. */
     public NameFilter countedKeys() {
-        return rules.selectors().stream().allMatch(selector -> !selector.allKeys() && selector.keys().isEmpty())
-                ? NameFilter.ALL : readableKeys();
+        NameFilter readable = readableKeys();
+        return readable.isAll() || rules.selectors().stream().allMatch(selector -> !selector.allKeys() && selector.keys().isEmpty())
+                || rules.selectors().stream().anyMatch(Visibility::replicates) ? NameFilter.ALL : readable;
+    }
+
+    private static boolean replicates(Selector selector) {
+        return selector.commands().allowAny(command -> command.name().equals("PSYNC") && selector.grants(command, command.reach()));
     }
 
     public NameFilter usableChannels() {

@@ -77,7 +77,7 @@ public final class MemoryCommands {
                                 "Returns the allocator statistics.")
                         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special"),
                 Command.of("MEMORY PURGE", "", this::purge)
-                        .reach(Reach.REQUEST)
+                        .reach(Reach.SHARED)
                         .doc("4.0.0", "Depends on how much memory is allocated, could be slow",
                                 "Asks the allocator to release memory.")
                         .flags(WHOLE_KEYSPACE)

@@ -54,6 +54,9 @@ public final class SmallSections {
                 if (keys > 0 && out.reader().seesDatabase(number)) {
                     out.parts("db" + number, Part.of("keys", keys), Part.of("expires", keyspace.expiring(db)),
                             Part.of("avg_ttl", expiry.averageTtlMs(db)), Part.of("subexpiry", keyspace.expiringHashes(db)));
+                } else if (keys > 0 && out.reader().usesDatabase(number)) {
+                    // INFO cannot afford to count a tenant's keys. But tools scan only the databases that have a line.
+                    out.parts("db" + number, Part.of("keys", 0), Part.of("expires", 0), Part.of("avg_ttl", 0), Part.of("subexpiry", 0));
                 }
             }
         });

@@ -65,7 +65,7 @@ class TenantRepliesTest {
         assertThat(texts(ask("SCAN 0 COUNT 1000 MATCH *1").items().getLast())).containsExactly("a:1", "b:1");
         assertThat(texts(client.ask("EVAL", "return redis.call('KEYS', '*')", "0"))).isEqualTo(keys());
         assertThat(ask("DBSIZE").text()).isEqualTo("3");
-        assertThat(ask("INFO keyspace").text()).doesNotContain("db0");
+        assertThat(ask("INFO keyspace").text()).contains("db0:keys=0,");
         assertThat(client.cli("MEMORY", "STATS")).doesNotContain("db.0");
     }
 
@@ -118,6 +118,12 @@ class TenantRepliesTest {
     }
 
     @Test
+    void aUserThatMayReplicateGetsTheFiguresOfAllKeys() {
+        login("+psync +replconf +info ~granary:probe:*");
+        assertThat(ask("INFO keyspace").text()).contains("db0:keys=4");
+    }
+
+    @Test
     void statisticsShowOnlyTheOwnMemoryGroupAndLimits() {
         operator.configure("memory-group", "mine pattern a:cache:* limit 1mb");
         operator.configure("memory-group", "theirs pattern b:* limit 1mb");
@@ -131,7 +137,8 @@ class TenantRepliesTest {
     @Test
     void sharedStateNeedsARuleThatNamesTheCommand() {
         login("+@all ~a:*");
-        for (String request : List.of("FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "SCRIPT FLUSH", "SCRIPT SHOW x", "SLOWLOG GET", "MONITOR")) {
+        for (String request : List.of(
+                "FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "SCRIPT FLUSH", "SCRIPT SHOW x", "MEMORY PURGE", "SLOWLOG GET", "MONITOR")) {
             assertThat(ask(request).text()).as(request).startsWith("NOPERM User ann has no permissions to run");
         }
         assertThat(operator.cli("ACL", "LOG")).contains("flushall", "script|flush");
@@ -145,7 +152,7 @@ class TenantRepliesTest {
 
     @Test
     void theOwnerOfADatabaseFlushesItButNotTheScripts() {
-        login("+@all ~* db=1");
+        login("+@all -@admin ~* db=1");
         ask("SELECT 1");
         assertThat(ask("INFO keyspace").text()).doesNotContain("db0");
         assertThat(ask("FLUSHDB").text()).isEqualTo("OK");

@@ -273,7 +273,7 @@ class CompareTest extends TwoSites {
         assertThat(compare(1, eu.address(), us.address()).err()).contains("not the two sites of a pair");
         assertThat(compare(1, eu.address(), eu.servers().getLast().address()).err()).contains("the same cluster");
 
-        eu.ask(eu.runner(), "ACL", "SETUSER", "partial", "on", ">secret", "+@all", "~app:*");
+        eu.ask(eu.runner(), "ACL", "SETUSER", "partial", "on", ">secret", "+@all", "+@admin", "~app:*");
         eu.ask(eu.runner(), "ACL", "SETUSER", "reader", "on", ">secret", "+compare", "+info", "+cluster", "+problems", "%R~*");
         soon(() -> assertThat(eu.ask(eu.servers().getLast(), "ACL", "USERS")).contains("partial", "reader"));
         assertThat(compare(1, eu.address(), "--user", "partial", "-a", "secret").err()).contains("NOPERM", "all keys");
