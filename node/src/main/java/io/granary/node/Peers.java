@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.cluster.BusPasswords;
 import io.granary.node.cluster.Cluster;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.Configuration;
@@ -42,11 +43,13 @@ record Peers(
                 configuration.flag("protected-peers"), () -> !clients.access().users().defaultUser().rules().nopass(),
                 surroundings.isPublic(), () -> node.peers().view(), address -> node.peers().formation().isSeed(address));
         OwnChanges changes = new OwnChanges(base.condition());
+        BusPasswords passwords =
+                new BusPasswords(clients.access().users(), configuration, () -> node.peers().agreement().formerLogins(), clock);
         Cluster cluster = new Cluster(
                 configuration, keyspace, base.condition(), storage.propagation(), changes, node::makeDurable, node::savedUpToNow,
                 surroundings.disk(), base.random().split(), clock,
                 fault -> base.faults().fatal("the cluster's state machine", fault), base.shutdown()::isRequested,
-                clients.channels().own(), base.tls(), protection, surroundings.network(), log, base.threads());
+                clients.channels().own(), base.tls(), protection, passwords, surroundings.network(), log, base.threads());
         SourceAddress source = new SourceAddress(configuration);
         source.watch(log);
         NodeConnector nodes = new NodeConnector(node::loops, source, surroundings.network(), base.tls(), configuration);

@@ -3,6 +3,8 @@ package io.granary.gossip.wire;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeId;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the first bytes of a frame before any of it is stored. So a peer that announces two gigabytes is refused after sixteen
@@ -12,6 +14,9 @@ public final class BusFrame {
 
     /** How many bytes of a frame tell its length and type. */
     public static final int PREFIX_BYTES = 16;
+
+    /** How many bytes of a frame tell its sender. */
+    public static final int SENDER_END = BusLayout.SENDER_AT + NodeId.LENGTH;
 
     /** The version in the stamp of Granary 0.7.0. */
     private static final int STAMP_VERSION_MIN = 3;
@@ -56,6 +61,13 @@ public final class BusFrame {
             return new Refused("bad length " + length + " of a message of type " + type);
         }
         return new Length((int) length);
+    }
+
+    /** The sender that a frame names, which begins at index 0; null if the bytes so far contain no valid ID. */
+    public static @Nullable NodeId sender(ByteBuffer beginning) {
+        String id = beginning.limit() < SENDER_END ? ""
+                : StandardCharsets.US_ASCII.decode(beginning.slice(BusLayout.SENDER_AT, NodeId.LENGTH)).toString();
+        return NodeId.isValid(id) ? new NodeId(id) : null;
     }
 
     /** Whether a frame with a complete header, which begins at index 0, comes from a Granary release before 0.7.0. */

@@ -103,6 +103,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             PubSub pubsub,
             NodeTls tls,
             PeerProtection protection,
+            BusPasswords passwords,
             PeerNetwork network,
             NodeLog log, NodeThreads threads) {
         BooleanSetting clusterEnabled = configuration.flag("cluster-enabled");
@@ -115,7 +116,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         setSlot = new SetSlotCommand(this, keyspace, condition, log, threads);
         scan = new ClusterScanCommand(this, random);
         sendLimit = configuration.number("cluster-link-sendbuf-limit");
-        guard = new BusGuard(configuration, this::view, clock, log);
+        guard = new BusGuard(configuration, passwords, this::view, clock, log);
         if (!enabled) {
             driver = null;
             events = EventForwarding.NONE;

@@ -43,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sockets of the cluster bus, on one thread of their own: a listener, the links that peers have made, and those that
@@ -147,7 +148,7 @@ final class ClusterBus {
                 this::dropOutdated);
     }
 
-    /** Closes the links that have not proven what {@code cluster-bus-secret} demands now. Members connect again. From any thread. */
+    /** Closes the links that have not proven what the secret or the password demands now. Members connect again. From any thread. */
     private void dropOutdated() {
         execute(() -> links.values().stream().filter(link -> !link.gate().isCurrent()).toList().forEach(link -> drop(link, false)));
     }
@@ -195,7 +196,7 @@ final class ClusterBus {
                     return;
                 }
                 // numbers are given out and links kept on the bus's thread, which this is
-                BusLink link = new BusLink(ClusterBus.this, listener, --lastAccepted, true, new LinkGate(guard, null, complaints));
+                BusLink link = new BusLink(ClusterBus.this, listener, --lastAccepted, true, LinkGate.inbound(guard, complaints));
                 links.put(link.number(), link);
                 linkCount = links.size();
                 if (tls.forCluster()) {
@@ -209,7 +210,13 @@ final class ClusterBus {
 
     /** Connects to a peer. The listener is told the result. A host name is resolved on another thread, because that may take long. */
     void connect(long number, String host, int port, int timeoutMs) {
-        BusLink link = new BusLink(this, listener, number, false, new LinkGate(guard, BusGuard.target(host, port), complaints));
+        connect(number, host, port, timeoutMs, () -> connect(number, host, port, timeoutMs, null));
+    }
+
+    /** @param redial see {@link LinkGate#outbound} */
+    private void connect(long number, String host, int port, int timeoutMs, @Nullable Runnable redial) {
+        BusLink link =
+                new BusLink(this, listener, number, false, LinkGate.outbound(guard, BusGuard.target(host, port), redial, complaints));
         links.put(number, link);
         linkCount = links.size();
         InetAddress address = IpAddress.parse(host);

@@ -74,6 +74,7 @@ public final class GossipDriver {
     private final long clockAnchorMs;
     private final Complaints complaints;
     private final ClusterBus bus;
+    private final BusGuard guard;
     private final PublishedView shown;
     private final UnsupportedPeers unsupported;
     private final LinkEvents links;
@@ -129,6 +130,7 @@ public final class GossipDriver {
         this.initialSettings = settings;
         this.nodeTimeoutMs = settings.nodeTimeoutMs();
         this.store = new NodesFileStore(disk, nodesFile, data, unfinished, clock, log, threads);
+        this.guard = guard;
         this.unfinished = unfinished;
         this.random = random;
         this.clock = clock;
@@ -404,6 +406,7 @@ public final class GossipDriver {
 
     private void tick() {
         complaints.settle();
+        guard.tick();
         leaseUsed(replication.takeLeaseUse());
         handle(new Input.Replicated(replication.status()));
         handle(new Input.Tick());

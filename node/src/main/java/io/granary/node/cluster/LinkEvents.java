@@ -97,8 +97,8 @@ final class LinkEvents implements ClusterBus.Listener {
     }
 
     private void process(BusLink link, BusMessage message) {
-        if (!link.gate().allows(message.header().sender())) {
-            link.refuse("a message with another node ID than in the proof of the secret");
+        if (!link.gate().onMessage(message.header().sender())) {
+            link.refuse("a message with another node ID than the one with which the link was admitted");
             return;
         }
         link.messages().inPieces(message.header().has(BusHeader.READS_PIECES));

@@ -41,8 +41,9 @@ final class UnsupportedPeers {
     /** Records a refused message. Its sender may be a member, a node in a handshake, or an unknown node. */
     void refuse(String peerIp, BusHeader header) {
         String source = BusGuard.target(peerIp, header.busPort());
-        List<String> targets = view.get().nodes().stream().filter(node -> node.id().equals(header.sender()) || target(node).equals(source))
-                .map(UnsupportedPeers::target).toList();
+        List<String> targets = view.get().nodes().stream()
+                .filter(node -> node.id().equals(header.sender()) || BusGuard.target(node).equals(source))
+                .map(BusGuard::target).toList();
         if (targets.stream().noneMatch(this::contains)) {
             complaints.add("Refused node " + header.sender() + " at " + peerIp + ":" + header.port() + ", which " + VersionFloor.REFUSAL);
         }
@@ -59,14 +60,10 @@ final class UnsupportedPeers {
     /** Thread-safe. */
     void report(ProblemReport report) {
         for (NodeView node : view.get().nodes()) {
-            if (contains(target(node))) {
+            if (contains(BusGuard.target(node))) {
                 report.add(Problem.of(ProblemCode.RELEASE_TOO_OLD, Effect.AT_RISK,
                         "refuses " + node.address() + ", which " + VersionFloor.REFUSAL).with(List.of(node.address())));
             }
         }
-    }
-
-    private static String target(NodeView node) {
-        return BusGuard.target(node.ip(), node.busPort());
     }
 }

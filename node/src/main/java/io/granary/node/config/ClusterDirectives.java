@@ -22,7 +22,7 @@ final class ClusterDirectives {
             port("cluster-port", 0, "The port of the cluster bus; 0 for the client port + 10000.").fixed().effective(),
             // hidden, because exporters publish the reply to CONFIG GET * without only the secrets of Redis
             of(BusSecrets.DIRECTIVE, new BusSecrets.Syntax(), "",
-                    "The shared secret that authenticates cluster bus connections. With two values, either "
+                    "The shared secret that authenticates cluster bus connections instead of the password. With two values, either "
                             + "is accepted, which allows rotation in a running cluster. Set it on each "
                             + "node (Granary).").hidden().effective().ofNode(),
             flag(BusSecrets.PROTECTED_MODE, false,

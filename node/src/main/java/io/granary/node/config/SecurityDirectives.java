@@ -10,7 +10,8 @@ import java.util.List;
 /** The directives about passwords and users. */
 final class SecurityDirectives {
     static final List<Directive> TABLE = List.of(
-            optionalText("requirepass", "The password of the default user, which has all permissions.").effective(),
+            optionalText("requirepass", "The password of the default user, which has all permissions. New cluster nodes must prove it "
+                    + "on the bus.").effective(),
             optionalText("previous-password", "The old password during a rotation. The default user also accepts it, and this node "
                     + "uses it if another node refuses `masterauth`.").effective().ofNode(),
             of("aclfile", FreeText.any(TextRule.PATH), "", "The path of an external ACL file.").fixed().effective(),

@@ -52,15 +52,14 @@ public final class PeerProtection {
     }
 
     /**
-     * Returns the error for a bus link from a forbidden address; null if the peer may connect. A password lifts the rule here, too, because
-     * existing clusters depend on that. But it does not protect the bus, so the error does not advise it.
+     * Returns the error for a bus link from a forbidden address; null if the peer may connect.
      *
      * @param authenticated whether the peer will have to show a certificate, or prove the secret of the bus
      */
     public @Nullable String againstLink(@Nullable InetAddress peer, boolean authenticated) {
         return authenticated || !isStranger(peer) ? null
-                : "DENIED This node has neither a bus secret nor TLS, so it lets no nodes from public addresses that it does not know"
-                        + " into its cluster. " + REMEDIES.formatted("cluster-bus-secret on all nodes", "tls-cluster");
+                : "DENIED This node has no password, bus secret or TLS, so it lets no nodes from public addresses that it does not know"
+                        + " into its cluster. " + REMEDIES.formatted("a password or cluster-bus-secret on all nodes", "tls-cluster");
     }
 
     private boolean isStranger(@Nullable InetAddress peer) {

@@ -72,6 +72,8 @@ public enum ProblemCode {
             + "again; it lacks the writes since its directory was copied"),
     /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */
     BUS_SECRET("Give all nodes the same cluster-bus-secret"),
+    /** The node of the problem refuses the bus link of this node, which cannot prove its password. */
+    BUS_PASSWORD("Set masterauth to the password of the cluster, and repeat CLUSTER MEET or add-node if the node is new"),
     /** The node of the problem runs a release of Granary that is too old to share a cluster with this one. */
     RELEASE_TOO_OLD("Run the same release on all nodes again, and then upgrade one release at a time"),
     /** The node of the problem does not answer on the bus. Its fact is {@code id}. */

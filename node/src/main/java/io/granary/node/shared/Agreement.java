@@ -148,6 +148,11 @@ public final class Agreement implements AutoCloseable {
         return promise;
     }
 
+    /** With what the nodes have logged in to each other before, the latest first. */
+    public List<Login> formerLogins() {
+        return FormerLogins.provable(sharing.document());
+    }
+
     /** The commands with which nodes exchange the document. */
     public List<Command<NodeCall>> commands() {
         return new SharedCommands(sharing, keys, () -> view.get().myself().id(), nodes::lookAround, this::wake).table();

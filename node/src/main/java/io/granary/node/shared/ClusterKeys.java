@@ -82,9 +82,7 @@ final class ClusterKeys {
     }
 
     private List<Login> formerLogins() {
-        // an empty password proves nothing: any host can claim to have none
-        return FormerLogins.in(sharing.document().find(SharedKind.SETTING, SharedSettings.PASSWORD)).stream()
-                .filter(former -> !former.isEmpty()).toList();
+        return FormerLogins.provable(sharing.document());
     }
 
     /** The keys with which another node can get the document from this node as this user. */

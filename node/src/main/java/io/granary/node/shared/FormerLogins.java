@@ -27,6 +27,11 @@ final class FormerLogins {
         return former;
     }
 
+    /** The former logins that a node can prove. An empty password proves nothing: any host can claim to have none. */
+    static List<Login> provable(SharedDocument document) {
+        return in(document.find(SharedKind.SETTING, SharedSettings.PASSWORD)).stream().filter(former -> !former.isEmpty()).toList();
+    }
+
     /** The content of the entry of {@code masterauth}: its value, then users and passwords in turn. */
     static List<String> content(Login present, List<Login> former) {
         List<String> content = new ArrayList<>(List.of(present.password()));

@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,9 +29,10 @@ class BusHandshakeTest {
         BusHandshake.@Nullable Result result;
 
         /** Each capital letter stands for a secret. */
-        End(NodeId id, String words) {
+        End(NodeId id, String words, String... ownKeys) {
+            List<String> keys = List.of(ownKeys);
             Configuration configuration = Configuration.of("--cluster-bus-secret", words.replaceAll("[A-Z]", "a-rather-long-secret-$0"));
-            handshake = new BusHandshake(id.equals(DIALLER), id, BusSecrets.of(configuration), sent::writeBytes);
+            handshake = new BusHandshake(id.equals(DIALLER), id, BusSecrets.of(configuration), keys, sent::writeBytes);
         }
 
         void hear(ByteBuf bytes) {
@@ -59,6 +61,24 @@ class BusHandshakeTest {
         talk(from, to);
         assertThat(from.result).isInstanceOf(admitted ? Admitted.class : Refused.class).hasSameClassAs(to.result);
         assertThat(from.sent.readerIndex(0).toString(StandardCharsets.ISO_8859_1)).doesNotContain("secret");
+    }
+
+    @Test
+    void bothEndsLearnTheirCommonKeys() {
+        End from = new End(DIALLER, "none", "new", "old");
+        End to = new End(ACCEPTOR, "none", "older", "old");
+        talk(from, to);
+        assertThat(from.result).isEqualTo(new Admitted(ACCEPTOR, List.of(), List.of("old")));
+        assertThat(to.result).isEqualTo(new Admitted(DIALLER, List.of(), List.of("old")));
+    }
+
+    @Test
+    void aStrangerGetsNothingToTestGuessesOfThePasswordAgainst() {
+        End stranger = new End(DIALLER, "none", "guess");
+        End member = new End(ACCEPTOR, "none", "password");
+        stranger.hear(member.sent);
+        member.hear(stranger.sent);
+        assertThat(ByteBufUtil.getBytes(member.sent)).containsOnly(0);
     }
 
     @Test

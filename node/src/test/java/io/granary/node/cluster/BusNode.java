@@ -56,7 +56,7 @@ final class BusNode implements AutoCloseable {
                 new NodeTls(Configuration.initial(), clock, NodeLog.silent(), TestFaults.threads()),
                 new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null,
                         _ -> false),
-                new BusGuard(Configuration.initial(), () -> null, clock, NodeLog.silent()),
+                new BusGuard(Configuration.initial(), () -> BusKeys.NONE, () -> null, clock, NodeLog.silent()),
                 _ -> { },
                 new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), NodeLog.silent()),
                 broken::set,

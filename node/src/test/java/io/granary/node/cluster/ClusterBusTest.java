@@ -78,7 +78,7 @@ final class ClusterBusTest {
             new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent(), TestFaults.threads()),
             new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null,
                     _ -> false),
-            new BusGuard(Configuration.initial(), () -> null, Clock.SYSTEM, NodeLog.silent()),
+            new BusGuard(Configuration.initial(), () -> BusKeys.NONE, () -> null, Clock.SYSTEM, NodeLog.silent()),
             new Complaints("%d more", NodeLog.silent(), Clock.SYSTEM),
             NodeLog.silent(), TestFaults.threads());
 

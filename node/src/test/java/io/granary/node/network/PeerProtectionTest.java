@@ -87,8 +87,8 @@ class PeerProtectionTest {
                 Connection toStranger = Connection.raw(stranger)) {
             String port = Integer.toString(node.port());
             toStranger.cli("CLUSTER", "MEET", "127.0.0.1", port);
-            await().until(() -> node.log().contains("refused: DENIED This node has neither a bus secret nor TLS"));
-            await().until(() -> stranger.log().contains("it says: -DENIED This node has neither a bus secret nor TLS"));
+            await().until(() -> node.log().contains("refused: DENIED This node has no password, bus secret or TLS"));
+            await().until(() -> stranger.log().contains("it says: -DENIED This node has no password, bus secret or TLS"));
             toFriend.cli("CLUSTER", "MEET", "127.0.0.1", port);
             await().until(() -> toNode.cli("CLUSTER", "INFO").contains("cluster_known_nodes:2"));
             assertThat(toNode.cli("CLUSTER", "NODES")).doesNotContain(toStranger.cli("CLUSTER", "MYID"));
@@ -109,7 +109,7 @@ class PeerProtectionTest {
     void whoIsRefusedReadsWhyOnTheBusToo() throws IOException {
         try (TestNode node = open("--cluster-enabled", "yes"); Socket socket = connect(STRANGER, node.port() + BUS_PORT_DISTANCE)) {
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
-                    .startsWith("-DENIED ").contains("tls-cluster", "cluster-bus-secret").doesNotContain("password").endsWith("\r\n");
+                    .startsWith("-DENIED ").contains("tls-cluster", "a password or cluster-bus-secret").endsWith("\r\n");
         }
     }
 

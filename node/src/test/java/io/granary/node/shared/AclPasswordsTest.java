@@ -60,7 +60,8 @@ class AclPasswordsTest {
     private static void withNodes(String firstOptions, String secondOptions, BiConsumer<Jedis, Jedis> test) {
         try (EmbeddedCluster one = start(firstOptions); EmbeddedCluster other = start(secondOptions);
                 Jedis first = connect(one.node(0)); Jedis second = connect(other.node(0))) {
-            first.clusterMeet("127.0.0.1", other.node(0).port());
+            // a node that has only hashes cannot prove the password to one that knows it
+            second.clusterMeet("127.0.0.1", one.node(0).port());
             await().until(() -> first.clusterNodes().contains(second.clusterMyId())
                     && second.clusterNodes().contains(first.clusterMyId()));
             test.accept(first, second);

@@ -24,7 +24,7 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** Hosts that join the bus, which has no password, of a cluster that shares its users and has a password. */
+/** Nodes without the password that an operator adds to a cluster that shares its users and has a password. */
 @Timeout(300)
 class StrangersTest {
 
@@ -65,7 +65,7 @@ class StrangersTest {
                 EmbeddedCluster others = EmbeddedCluster.unformed(1, SHARED); StrangePort port = new StrangePort(document)) {
             EmbeddedNode stranger = others.node(0);
             on(stranger, "", client -> client.configSet("cluster-announce-port", Integer.toString(port.port())));
-            on(stranger, "", client -> client.clusterMeet("127.0.0.1", cluster.node(0).port()));
+            on(cluster.node(0), PASSWORD, client -> client.clusterMeet("127.0.0.1", stranger.port()));
             on(cluster.node(0), PASSWORD, client -> client.aclSetUser("alice", "on"));
             await().atMost(PATIENCE).until(() -> port.heard().split("EXCHANGE", -1).length > ENOUGH_REQUESTS);
 
@@ -83,6 +83,7 @@ class StrangersTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, withPassword(PASSWORD));
                 EmbeddedCluster others = EmbeddedCluster.unformed(1, withPassword("guess"))) {
             EmbeddedNode stranger = others.node(0);
+            on(cluster.node(0), PASSWORD, client -> client.clusterMeet("127.0.0.1", stranger.port()));
             on(stranger, "guess", client -> client.clusterMeet("127.0.0.1", cluster.node(0).port()));
             on(cluster.node(0), PASSWORD, client -> client.aclSetUser("alice", "on"));
             on(stranger, "guess", client -> client.aclSetUser("mallory", "on"));
@@ -140,7 +141,7 @@ class StrangersTest {
                 EmbeddedCluster others = EmbeddedCluster.unformed(1, SHARED)) {
             EmbeddedNode newcomer = others.node(0);
             on(cluster.node(0), PASSWORD, client -> client.aclSetUser("alice", "on", ">x", "+ping"));
-            on(newcomer, "", client -> client.clusterMeet("127.0.0.1", cluster.node(0).port()));
+            on(cluster.node(0), PASSWORD, client -> client.clusterMeet("127.0.0.1", newcomer.port()));
             // it cannot get the users yet, because it does not know the password
             await().atMost(PATIENCE).until(() -> refusal(newcomer, Jedis::ping).startsWith("LOADING"));
             assertThat(on(newcomer, "", client -> client.info("persistence")).lines()).contains("loading:1", "loading_eta_seconds:1");
@@ -159,7 +160,7 @@ class StrangersTest {
                 Connection newcomer = Connection.raw(others.node(0).port()); Connection member = Connection.raw(cluster.node(0).port())) {
             member.ask("AUTH", PASSWORD);
             assertThat(member.cli("ACL", "SETUSER", "alice", "on")).isEqualTo("OK");
-            newcomer.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
+            member.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(others.node(0).port()));
             await().until(() -> newcomer.cli("PROBLEMS").contains("arriving"));
             assertThat(newcomer.cli("PROBLEMS")).contains("15 seconds", "CONFIG SET masterauth");
 

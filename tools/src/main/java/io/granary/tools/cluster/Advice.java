@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import static io.granary.node.problem.ProblemCode.AOF_FAILED;
+import static io.granary.node.problem.ProblemCode.BUS_PASSWORD;
 import static io.granary.node.problem.ProblemCode.BUS_SECRET;
 import static io.granary.node.problem.ProblemCode.CERTIFICATE_REFUSED;
 import static io.granary.node.problem.ProblemCode.DISK_STALLED;
@@ -32,10 +33,11 @@ import java.util.stream.Stream;
 final class Advice {
 
     /** The problems from which others follow, also on other nodes. */
-    static final Set<ProblemCode> ROOTS = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, ProblemCode.RELEASE_TOO_OLD, NODE_LOGIN,
-            NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
+    static final Set<ProblemCode> ROOTS = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, BUS_PASSWORD, ProblemCode.RELEASE_TOO_OLD,
+            NODE_LOGIN, NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
 
-    private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODES_FILE_FAILED, NODE_UNREACHABLE);
+    private static final Set<ProblemCode> AGAINST_VOTES =
+            Set.of(CERTIFICATE_REFUSED, BUS_SECRET, BUS_PASSWORD, NODES_FILE_FAILED, NODE_UNREACHABLE);
 
     /** The problems whose usual remedy refers to the node that has them: "Free up space on its disk". */
     private static final Set<ProblemCode> WITH_OWN_REMEDY = Set.of(ProblemCode.HALTED, ProblemCode.SHUTTING_DOWN, AOF_FAILED,

@@ -151,13 +151,18 @@ public final class Formation {
         for (int i = 0; i < nodes.size(); i++) {
             Set<String> known = reports.get(i).known().stream().map(NodeEntry::id).collect(Collectors.toSet());
             try (Connection connection = Connection.open(nodes.get(i), access)) {
-                for (int j = i + 1; j < nodes.size(); j++) {
-                    if (!known.contains(reports.get(j).self().id())) {
+                for (int j = 0; j < nodes.size(); j++) {
+                    if ((j > i || mustInvite(reports.get(i), reports.get(j), access)) && !known.contains(reports.get(j).self().id())) {
                         connection.call(meet(nodes.get(j), reports.get(j).self().busPort()));
                     }
                 }
             }
         }
+    }
+
+    /** Whether a member refuses the MEET of another node, which cannot prove the password, and has to be sent CLUSTER MEET itself. */
+    static boolean mustInvite(NodeReport member, NodeReport other, Access access) {
+        return access.password() != null && member.authenticatesBus() && !other.authenticatesBus();
     }
 
     /** The CLUSTER MEET command that introduces a node. It takes an IP address, and the bus port if it is not the default. */

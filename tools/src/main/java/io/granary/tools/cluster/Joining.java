@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import io.granary.node.formation.Location;
 import io.granary.node.formation.ReplicaPlacement;
+import io.granary.node.problem.ProblemCode;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
@@ -68,14 +69,27 @@ public final class Joining {
             if (deadline.orSooner(MEET_SECONDS).await(() -> knowEachOther(Survey.of(all, links.access())))) {
                 return true;
             }
+            requireAdmission();
         }
         return false;
+    }
+
+    private void requireAdmission() throws IOException {
+        for (NodeProblem problem : NodeReport.of(newcomer.address(), links.access()).problems()) {
+            if (problem.is(ProblemCode.BUS_PASSWORD)) {
+                throw new IOException(newcomer.address() + " " + problem.cause() + ". " + problem.advice());
+            }
+        }
     }
 
     private void introduce() throws IOException {
         NodeReport member = survey.primaries().getFirst();
         try {
-            links.require(newcomer, Formation.meet(survey.addressOf(member), member.self().busPort()));
+            if (Formation.mustInvite(member, newcomer, links.access())) {
+                links.require(member, Formation.meet(newcomer.address(), newcomer.self().busPort()));
+            } else {
+                links.require(newcomer, Formation.meet(survey.addressOf(member), member.self().busPort()));
+            }
         } catch (IOException failure) {
             // the node loads its files, or has joined by itself and receives a full sync
             if (!(failure.getCause() instanceof ErrorReply refused && refused.is("LOADING"))) {

@@ -252,6 +252,11 @@ public record NodeReport(
         return info.text("granary_version").startsWith("0.7.");
     }
 
+    /** Whether the node can prove a password on the bus, and requires that of new nodes. */
+    boolean authenticatesBus() {
+        return isGranary() && !runsPreviousRelease();
+    }
+
     /** {@code granary 0.7.0}, {@code redis 7.4.1}, {@code valkey 8.0.1}; empty if the node could not be asked. */
     public String version() {
         return info.version();
