@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * The directives that each shipped way to start Granary gives a node if the user chooses no option.
+ * The directives that each shipped way to start Granary gives a node if the user chooses only a password. The package takes that in its
+ * file, so its directives have none.
  *
  * <p>The real programs and manifests run against a stand-in for {@code granary-server}, which writes all that it gets into one
  * configuration file. A play of the simulator cannot start programs, so {@link #recordAll} leaves these files in the build directory.
@@ -141,6 +142,7 @@ enum ShippedConfiguration {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().clear();
         builder.environment().putAll(environment);
+        builder.environment().merge("GRANARY_PASSWORD", "password", (given, other) -> given.isEmpty() ? other : given);
         builder.environment().putAll(
                 Map.of("PATH", scratch + "/bin:/usr/bin:/bin", "HOME", scratch.toString(), "RECORD", file().toString()));
         Process process = builder.start();
