@@ -27,7 +27,7 @@ class OperationsTest {
     /** In this order a story continues from one page on the next. */
     private static final List<Path> PAGES = Stream.of("../README", "start/cache", "start/job-queue", "start/sharded-cluster",
                     "operating/setup", "operating/administration", "operating/troubleshooting", "operating/migrate-from-redis",
-                    "operating/high-availability")
+                    "operating/high-availability", "operating/tenants")
             .map(name -> REPOSITORY.resolve("docs").resolve(name + ".md")).toList();
     /** The one command that is left out, because it runs the tests. */
     private static final String BUILD = "./mvnw verify";
