@@ -202,6 +202,24 @@ class ImageProgramsTest {
     }
 
     @Test
+    void aPasswordInTheSharedStateOfTheVolumeIsEnough() throws IOException {
+        int port = NodePorts.next();
+        String start = "exec entrypoint --cluster-enabled yes --bind 127.0.0.1 --rehearsal no --port " + port;
+        Process open = startContainer("GRANARY_ALLOW_EMPTY_PASSWORD=yes " + start);
+        try {
+            await().untilAsserted(() -> assertThat(run("redis-cli -p " + port + " acl setuser default '>secret'")).isEqualTo("OK"));
+        } finally {
+            kill(open);
+        }
+        Process restarted = startContainer(start);
+        try {
+            await().untilAsserted(() -> assertThat(run("redis-cli -p " + port + " ping")).contains("NOAUTH"));
+        } finally {
+            kill(restarted);
+        }
+    }
+
+    @Test
     void otherUsersSeeNeitherPasswordsInTheProcessListNorTheDataOfABackup() throws IOException {
         int port = NodePorts.next();
         String password = "correct 'horse' $x";
