@@ -66,6 +66,7 @@ public final class LabelQuery {
 
     /** The label whose values TS.QUERYLABELS returns; null if it returns the names of labels. */
     @Nullable String valuesOf;
+    boolean repeatsLabels;
 
     /** @throws CommandException if the request is invalid */
     public LabelQuery(Kind kind, Request request) {
@@ -99,6 +100,11 @@ public final class LabelQuery {
 
     private static <C> Command<C> row(Kind kind, String synopsis, Function<Kind, Body<C>> bodies) {
         return Command.of("TS." + kind, synopsis, bodies.apply(kind)).reach(Reach.FILTERED).flags(READONLY, WHOLE_KEYSPACE);
+    }
+
+    /** Makes a search for TS.QUERYLABELS also pass on series that add no label, because the receiver may drop the other ones. */
+    public void repeatLabels() {
+        repeatsLabels = true;
     }
 
     /**

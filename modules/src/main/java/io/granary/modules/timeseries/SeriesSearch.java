@@ -106,7 +106,9 @@ final class SeriesSearch {
     private boolean addsText(Match match) {
         boolean adds = false;
         for (String text : query.listed(match.labels)) {
-            if (listed.add(text)) {
+            if (query.repeatsLabels) {
+                return true;
+            } else if (listed.add(text)) {
                 memory.take((long) TEXT_OVERHEAD_BYTES + text.length());
                 adds = true;
             }

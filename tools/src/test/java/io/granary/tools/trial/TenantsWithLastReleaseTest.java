@@ -16,6 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class TenantsWithLastReleaseTest {
 
+    private static final int TENANTS = 2;
+
     @TempDir
     private Path folder;
 
@@ -41,6 +43,16 @@ class TenantsWithLastReleaseTest {
             assertThat(shop.texts("TS.QUERYLABELS VALUES owner")).containsExactly("shop");
             assertThat(shop.texts("TS.QUERYLABELS VALUES site")).containsExactly("berlin");
             assertThat(shop.ask("TS.MRANGE - + FILTER site=berlin").items()).hasSize(1);
+
+            TrialNode upgraded = cluster.nodes().getFirst();
+            for (int i = 0; i < TENANTS; i++) {
+                upgraded.ask("TS.CREATE", "t" + i + TrialCluster.tagOf(upgraded), "LABELS", "site", "oslo");
+            }
+            for (int i = 0; i < TENANTS; i++) {
+                try (Tenant atOldNode = Tenant.at(old.port(), "t" + i, "~t" + i + '*')) {
+                    assertThat(atOldNode.texts("TS.QUERYLABELS VALUES site")).containsExactly("oslo");
+                }
+            }
         }
     }
 }

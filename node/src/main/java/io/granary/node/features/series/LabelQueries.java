@@ -132,7 +132,7 @@ public final class LabelQueries implements NodeFeature {
                 readable, memory)));
     }
 
-    /** The first digit tells a node of version 0.7.0 whether it may omit a series whose labels another one has. */
+    /** The first digit tells whether the client may read all keys. */
     private static String note(int database, NameFilter readable) {
         return (readable.isAll() ? "1" : "0") + database;
     }
@@ -206,6 +206,10 @@ public final class LabelQueries implements NodeFeature {
         LabelQuery query = new LabelQuery(Stream.of(LabelQuery.Kind.values()).filter(kind -> request.is(0, PREFIX + kind))
                 .findFirst().orElseThrow(() -> Errors.SYNTAX), request);
         int database = database(note);
+        if (note.startsWith("0") && asked.readable().isAll()) {
+            // version 0.7.0 sends no patterns, and applies them to the results
+            query.repeatLabels();
+        }
         served.answerByKey(reply, asked, slots -> {
             long[] count = {0};
             search(query, database, asked.readable(), slots, services.clock.unixMs(), result -> {
