@@ -194,6 +194,20 @@ public final class FunctionCommands {
 
     // -- changes
 
+    /** Refuses a change that the user may not make, without making it. A replica needs this before it forwards the request. */
+    void requireRights(Request request, KeyRights rights) {
+        if (rights.writableKeys().isAll()) {
+            return;
+        }
+        if (request.is(1, "DELETE")) {
+            LibraryRights.requireChange(rights, request.toText(2));
+        } else if (request.is(1, "LOAD")) {
+            LibraryRights.requireLoad(rights, functions.load(code(request, rights), functions.current(), true, true));
+        } else if (request.is(1, "RESTORE")) {
+            restored(request, rights);
+        }
+    }
+
     /** The code in a request of FUNCTION LOAD. */
     private static LuaString code(Request request, KeyRights rights) {
         int code = request.count() - 1;

@@ -9,8 +9,10 @@ import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
+import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.KeyRights;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -46,6 +48,11 @@ public final class Scripting implements AutoCloseable {
     /** Sets the listener for changes of the libraries that clients make. */
     public void onChange(LibraryChanges listener) {
         functionCommands.onChange(listener);
+    }
+
+    /** Refuses a change of the libraries that the user may not make, without making it. */
+    public void requireRights(Request request, KeyRights rights) {
+        functionCommands.requireRights(request, rights);
     }
 
     /** Makes what runs the scripts of each dispatcher. */

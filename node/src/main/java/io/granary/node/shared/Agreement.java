@@ -92,7 +92,7 @@ public final class Agreement implements AutoCloseable {
         view = cluster::view;
         travelling = new TravellingState(sharing, names, following, users, scripting.functions(), configuration, view);
         promise = new SharedPromise(sharing, nodes, configuration, view, log);
-        forPrimary = new FunctionsForPrimary(sharing, view, connector, faults.threads());
+        forPrimary = new FunctionsForPrimary(sharing, scripting, view, connector, faults.threads());
         this.condition = condition;
         arrival = new Arrival(sharing.state(), condition, clock, log);
         forming = new Forming(sharing.state(), view, clock);

@@ -8,6 +8,7 @@ import io.granary.node.dispatch.WritesForPrimary;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.scripting.Scripting;
 import io.granary.node.system.Uncaught;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
@@ -32,12 +33,14 @@ final class FunctionsForPrimary implements WritesForPrimary {
     private static final String UNKNOWN = "ERR The primary has not answered, so the functions may have changed or not: ";
 
     private final Sharing sharing;
+    private final Scripting scripting;
     private final Supplier<ClusterView> view;
     private final NodeConnector connector;
     private final NodeThreads threads;
 
-    FunctionsForPrimary(Sharing sharing, Supplier<ClusterView> view, NodeConnector connector, NodeThreads threads) {
+    FunctionsForPrimary(Sharing sharing, Scripting scripting, Supplier<ClusterView> view, NodeConnector connector, NodeThreads threads) {
         this.sharing = sharing;
+        this.scripting = scripting;
         this.view = view;
         this.connector = connector;
         this.threads = threads;
@@ -45,8 +48,7 @@ final class FunctionsForPrimary implements WritesForPrimary {
 
     @Override
     public boolean forward(ClientSession session, Command<?> command, Request request, KeyRights rights) {
-        // the primary sees only the user of this node
-        if (!COMMANDS.contains(command.fullName()) || !sharing.shares(SharedKind.LIBRARY) || !rights.writableKeys().isAll()) {
+        if (!COMMANDS.contains(command.fullName()) || !sharing.shares(SharedKind.LIBRARY)) {
             return false;
         }
         ClusterView now = view.get();
@@ -54,6 +56,8 @@ final class FunctionsForPrimary implements WritesForPrimary {
         if (primary == null) {
             return false;
         }
+        // the primary sees only the user of this node
+        scripting.requireRights(request, rights);
         byte[][] arguments = new byte[request.count()][];
         Arrays.setAll(arguments, request::toBytes);
         BlockedClient client = session.suspension().block(TIMEOUT_MS, reply -> reply.error(UNKNOWN + "no reply in time"));

@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.Tenant;
 import io.granary.node.kit.TestNode;
@@ -11,6 +12,7 @@ import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The function libraries that a user with key patterns can see and change. */
@@ -70,6 +72,15 @@ class TenantFunctionsTest {
             shop.run("MULTI", "FUNCTION DELETE rival");
             shop.isRefused("EXEC");
             assertThat(shop.ask("FCALL rival_checkout 0").text()).isEqualTo("1");
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void aReplicaForwardsOnlyWhatItsClientMayChange() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1);
+                Tenant shop = Tenant.at(cluster.node(1).port(), "shop", PATTERNS)) {
+            assertIsolation(shop);
         }
     }
 
