@@ -25,7 +25,8 @@ class TenantsWithLastReleaseTest {
     void aTenantGetsOnlyItsOwnDataFromAShardOfTheLastRelease() throws IOException {
         Program released = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
         Program present = Program.granary(TestLauncher.writeTo(folder));
-        try (TrialCluster cluster = TrialCluster.start(List.of(present, released, present), NodePorts.next(3), folder, 15_000);
+        List<Program> programs = List.of(present, released, present, released);
+        try (TrialCluster cluster = TrialCluster.start(programs, NodePorts.next(programs.size()), folder, 15_000);
                 Tenant shop = Tenant.at(cluster.nodes().getFirst().port(), "shop", "~shop:*")) {
             TrialNode old = cluster.nodes().get(1);
             String tag = TrialCluster.tagOf(old);
