@@ -257,12 +257,15 @@ class SentinelPortTest {
             set(replica, "maxmemory", "0");
             await().until(() -> !ask(changes.owner().port(), "PROBLEMS").contains("replica-small"));
 
+            // The change of the default user reaches all nodes, so the clients need a user that keeps the permission.
+            ask(cluster.node(2).port(), "ACL", "SETUSER", "operator", "on", ">secret", "+@all");
             ask(replica.port(), "ACL", "SETUSER", "default", "-cluster|failover");
-            assertThat(ask(port, FAILOVER).getFirst()).startsWith("NOGOODSLAVE").contains(replica.port() + ": NOPERM");
-            replica.pause();
-            try (Connection first = Connection.raw(port)) {
+            try (Connection first = Connection.raw(port); Connection second = Connection.raw(port)) {
+                List.of(first, second).forEach(client -> assertThat(client.cli("AUTH", "operator", "secret")).isEqualTo("OK"));
+                assertThat(first.ask(FAILOVER).text()).startsWith("NOGOODSLAVE").contains(replica.port() + ": NOPERM");
+                replica.pause();
                 assertThat(first.request(FAILOVER).isSilent(100)).isTrue();
-                assertThat(ask(port, FAILOVER)).containsExactly("INPROG Failover already in progress");
+                assertThat(second.ask(FAILOVER).text()).isEqualTo("INPROG Failover already in progress");
             }
         }
     }
