@@ -85,12 +85,12 @@ class TenantIsolationTest {
                 assertThat(rival.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
                 try (Connection rivalListener = listen(RIVAL, port)) {
                     runEachCommand(operator, own);
+                    assertThat(String.join("\n", faults)).as("seed %d", SEED).isEmpty();
                     assertThat(rivalListener.request("QUIT").rest()).as("what the other tenant has received").isEqualTo("+OK\r\n");
                 }
                 assertThat(ownListener.request("QUIT").rest()).as("notifications and invalidations")
                         .contains("invalidate", "__keyevent@0__:set").doesNotContain(RIVAL.text());
             }
-            assertThat(String.join("\n", faults)).as("seed %d", SEED).isEmpty();
             if (entrance == Entrance.PRIMARY) {
                 assertThat(commands().stream().map(Command::name).filter(name -> !reached.contains(name) && !NEED_STATE.contains(name)))
                         .as("commands that need a line in tenant-requests.txt").isEmpty();
