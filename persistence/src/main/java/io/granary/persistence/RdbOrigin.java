@@ -1,6 +1,7 @@
 package io.granary.persistence;
 
 import io.granary.slots.keyspace.Compression;
+import io.granary.slots.keyspace.SavedDeliveries;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param ownedSlots the slots that the writer owned as a whole, {@value io.granary.persistence.RdbOrigin#OWNED_SLOTS}; empty for none
  * @param storedMemoryBytes the memory of the data with compression, {@value io.granary.persistence.RdbOrigin#STORED_MEMORY}
  * @param compression the slots that compress their values in memory
- * @param deliveries the encoded records of pops whose replies may not have arrived, {@value io.granary.persistence.RdbOrigin#DELIVERY}
+ * @param deliveries the records of pops whose replies may not have arrived, {@value io.granary.persistence.RdbOrigin#DELIVERY}
  */
 public record RdbOrigin(
         String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase,
         long sourceVersion, List<String> imports, String ownedSlots, long storedMemoryBytes, List<Compression.State> compression,
-        List<byte[]> deliveries) {
+        List<SavedDeliveries.Entry> deliveries) {
 
     /** The name of an auxiliary field that other servers ignore. */
     public static final String SOURCE_VERSION = "granary-source-version";
@@ -30,6 +31,8 @@ public record RdbOrigin(
     public static final String IMPORT = "granary-import";
     /** The name of a further such field, which may occur several times. */
     public static final String DELIVERY = "granary-delivery";
+    /** The name of the field that follows each {@link #DELIVERY}. */
+    public static final String POPPED = "granary-popped";
     /** The name of a further such field, with a text such as {@code 0-5460 7000}. */
     public static final String OWNED_SLOTS = "granary-slots";
 

@@ -102,8 +102,8 @@ public final class Propagation implements UnitLog {
     }
 
     @Override
-    public boolean replicasHave(FeatureLevel level) {
-        return history.replicasHave(level);
+    public boolean hasReader(FeatureLevel level) {
+        return history.hasReader(level);
     }
 
     @Override

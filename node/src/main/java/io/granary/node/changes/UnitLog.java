@@ -52,8 +52,8 @@ public interface UnitLog {
         // A log without replicas takes everything.
     }
 
-    /** Whether all present replicas have a level. Unlike {@link #require}, this does not keep later ones from reading the log. */
-    default boolean replicasHave(FeatureLevel level) {
+    /** Whether the log has a reader of a level: this node's file, or a replica. True if it has no reader yet. */
+    default boolean hasReader(FeatureLevel level) {
         return true;
     }
 

@@ -170,7 +170,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         registry().failed(this, cause);
         if (deliveries != null) {
-            deliveries.flushed();
+            deliveries.failed();
         }
         if (cause instanceof IOException && lastRequests.needNoClient()) {
             context().close();

@@ -21,6 +21,9 @@ public final class SendQueue {
     /** The pauses double from at least 200 ms, so these take at least 12 s. A peer that only does not read causes none. */
     private static final int RETRANSMISSIONS_MAX = 6;
 
+    /** A machine needs longer for a reboot, and a live peer acknowledges a split reply if it was silent for half as long. */
+    static final int SILENCE_MS = 1000;
+
     // <linux/tcp.h>: the option TCP_INFO, and the offsets in struct tcp_info
     private static final int IPPROTO_TCP = 6;
     private static final int TCP_INFO = 11;
@@ -29,6 +32,9 @@ public final class SendQueue {
     private static final int RETRANSMITS = 2;
     private static final int SND_MSS = 16;
     private static final int UNACKED = 24;
+    private static final int LAST_DATA_SENT = 44;
+    private static final int LAST_DATA_RECV = 52;
+    private static final int LAST_ACK_RECV = 56;
     private static final int BYTES_ACKED = 120;
     private static final int NOTSENT_BYTES = 144;
     private static final int BYTES_SENT = 200;
@@ -62,6 +68,13 @@ public final class SendQueue {
         // an acknowledged FIN counts as a byte
         long inFlight = Math.max(0, info.getLong(BYTES_SENT) - info.getLong(BYTES_RETRANS) - info.getLong(BYTES_ACKED));
         return inFlight + info.getInt(NOTSENT_BYTES);
+    }
+
+    /** Whether the peer was last heard at least {@link #SILENCE_MS} before the latest bytes were sent to it. A system call. */
+    static boolean wasSilent(Channel channel) {
+        ByteBuffer info = info(channel);
+        return info != null
+                && Math.min(info.getInt(LAST_DATA_RECV), info.getInt(LAST_ACK_RECV)) - info.getInt(LAST_DATA_SENT) >= SILENCE_MS;
     }
 
     private static @Nullable ByteBuffer info(Channel channel) {

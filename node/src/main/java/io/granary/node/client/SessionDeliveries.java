@@ -2,6 +2,7 @@ package io.granary.node.client;
 
 import io.granary.slots.keyspace.Delivery;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reply is <i>unsent</i> while it is in the event loop's buffer or withheld. Once it is <i>sent</i>, it has a place in the output, and
  * has arrived when the {@link Receipts} reach that place.
+ *
+ * <p>Further requests wait for the receipts in two cases. The records of the client take their share of the heap. Or a forwarded client
+ * that waits for each reply has sent its next request: the report of its node has to come first, so that a failure repeats only one pop.
  */
 public final class SessionDeliveries {
 
@@ -19,17 +23,25 @@ public final class SessionDeliveries {
     private static final int LOOK_MS = 10;
     private static final int QUICK_LOOKS = 30;
     private static final int SLOW_LOOK_MS = 200;
+    /** The connection for the reports may hang, although that of the client does not. */
+    private static final int REPORT_LOOKS_MAX = QUICK_LOOKS + 3;
     private static final int CLOSE_DELAY_MS_MAX = 5000;
 
     private final ClientSession session;
     private final Receipts receipts;
     private final boolean forwarded;
     private final Queue<Delivery> unsent = new ArrayDeque<>();
+    /** Unsent replies that leave with the next send. */
+    private final Queue<Delivery> released = new ArrayDeque<>();
     private final Queue<Sent> sent = new ArrayDeque<>();
     /** The number of pops so far. */
     private long count;
-    /** The first so many pops have their replies in the event loop's buffer, or further. */
-    private long released;
+    /** What the records in the three queues take of the heap. */
+    private long heapBytes;
+    private boolean exceedsShare;
+    private boolean awaitsReport;
+    /** When the client's latest request has arrived. */
+    private long heardNanos;
     /** Whether the client has ever sent a request while it waited for a pop. */
     private boolean overlaps;
     private boolean inputEnded;
@@ -48,19 +60,48 @@ public final class SessionDeliveries {
         SessionOutput output = session.output();
         forwarded = reported != null;
         receipts = reported != null ? reported : new SocketReceipts(session.channel(), output::writtenBytes, output::waitingBytes);
+        heardNanos = nanos();
         if (session.hasClosedInput()) {
             inputEnded();
         }
         session.channel().closeFuture().addListener(_ -> closed());
     }
 
+    private long nanos() {
+        return session.registry().clock().nanos();
+    }
+
     /** Adds a pop whose reply is written to the event loop's buffer now. */
     public void add(Delivery record) {
         unsent.add(record);
         count++;
+        heapBytes += record.heapBytes();
         if (!session.isConnected()) {
             refused(count);
+        } else if (heapBytes > record.shareBytes()) {
+            exceedsShare = true;
+            updateHold();
         }
+    }
+
+    /** As {@link #add}, for a client that was blocked. */
+    public void addAfterWait(Delivery record) {
+        if (count == 0) {
+            // the time of its request is unknown
+            heardNanos -= TimeUnit.MILLISECONDS.toNanos(SendQueue.SILENCE_MS);
+        }
+        add(record);
+    }
+
+    private void end(Delivery record, boolean delivered) {
+        heapBytes -= record.heapBytes();
+        record.end(delivered);
+    }
+
+    private void updateHold() {
+        exceedsShare &= heapBytes > 0;
+        awaitsReport &= !sent.isEmpty() && looks < REPORT_LOOKS_MAX;
+        session.replies().awaitReceipts(exceedsShare || awaitsReport);
     }
 
     /** The number of the latest pop. */
@@ -73,29 +114,50 @@ public final class SessionDeliveries {
         return !unsent.isEmpty();
     }
 
-    /** The replies up to that of a pop leave with the next send. */
-    void release(long number) {
-        released = Math.max(released, number);
+    /**
+     * The replies up to that of a pop leave with the next send. Returns false if they have to be {@link #refused} instead, because a
+     * planned change has stopped waiting for one of them.
+     */
+    boolean release(long number) {
+        long pops = number - (count - unsent.size());
+        if (pops <= 0) {
+            return true;
+        }
+        long nowMs = session.registry().clock().unixMs();
+        Iterator<Delivery> each = unsent.iterator();
+        for (long i = 0; i < pops; i++) {
+            if (!each.next().send(nowMs)) {
+                return false;
+            }
+        }
+        for (long i = 0; i < pops; i++) {
+            released.add(unsent.remove());
+        }
+        if (!forwarded && SocketReceipts.needsSplit(nanos() - heardNanos)) {
+            session.output().splitNext();
+        }
+        return true;
     }
 
     /** The unsent replies up to that of a pop were dropped, or replaced by errors. */
     void refused(long number) {
-        while (count - unsent.size() < number) {
-            unsent.remove().end(false);
+        while (!released.isEmpty()) {
+            end(released.remove(), false);
         }
+        while (count - unsent.size() < number) {
+            end(unsent.remove(), false);
+        }
+        updateHold();
     }
 
     /** The released replies were passed to the connection, or else dropped. */
     void sent(boolean passed) {
         if (!passed) {
-            refused(released);
+            refused(0);
             return;
         }
-        long nowMs = count - unsent.size() < released ? session.registry().clock().unixMs() : 0;
-        while (count - unsent.size() < released) {
-            Delivery record = unsent.remove();
-            record.sent(nowMs);
-            sent.add(new Sent(record, session.output().writtenBytes()));
+        while (!released.isEmpty()) {
+            sent.add(new Sent(released.remove(), session.output().writtenBytes()));
         }
         if (!sent.isEmpty()) {
             receipts.flushed();
@@ -104,20 +166,15 @@ public final class SessionDeliveries {
     }
 
     /**
-     * Requests have arrived. Their packets have acknowledged the earlier replies. A forwarding node hides that, but a client that waits for
-     * each reply has got it when it sends again.
+     * Requests have arrived, whose packets have acknowledged what the client had got by then. They do not prove a receipt, because another
+     * thread of the client may have sent them.
      */
     void requestsCame() {
+        heardNanos = nanos();
         overlaps |= !unsent.isEmpty() || session.suspension().blocked() != null;
-        if (sent.isEmpty()) {
-            return;
-        }
-        if (!forwarded) {
-            receipts.look();
+        if (!sent.isEmpty() && (!forwarded || (!overlaps && sent.size() == 1))) {
+            awaitsReport = receipts.look();
             settle();
-        } else if (!overlaps && sent.size() == 1 && session.outputBytes() == 0) {
-            sent.remove().record().end(true);
-            looks = 0;
         }
     }
 
@@ -129,9 +186,9 @@ public final class SessionDeliveries {
         }
     }
 
-    /** The connection is about to be closed. */
-    void flushed() {
-        receipts.flushed();
+    /** The connection is about to be closed after an error. */
+    void failed() {
+        receipts.failed();
     }
 
     /**
@@ -182,9 +239,10 @@ public final class SessionDeliveries {
     public void settle() {
         while (!sent.isEmpty() && (sent.element().end() <= receipts.received() || receipts.isFinal())) {
             Sent oldest = sent.remove();
-            oldest.record().end(oldest.end() <= receipts.received());
+            end(oldest.record(), oldest.end() <= receipts.received());
             looks = 0;
         }
+        updateHold();
         if (sent.isEmpty()) {
             closeNow();
         }

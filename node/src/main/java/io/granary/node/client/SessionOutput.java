@@ -49,6 +49,8 @@ final class SessionOutput {
     private long overSoftLimitSince;
 
     private boolean socketLimited;
+    /** The longest replies that are gathered; negative while the next ones have to be split. */
+    private int gatheredBytesMax = GatheredReplies.REPLY_BYTES_MAX;
     private long writtenBytes;
 
     SessionOutput(ChannelHandlerContext context, LoopBuffers buffers) {
@@ -56,19 +58,31 @@ final class SessionOutput {
         this.buffers = buffers;
         outlet = GatheredReplies.outletOf(context);
         copiedBehindBytes = buffers.sendsLater() ? -1 : 0;
-        toChannel = chunk -> context.write(chunk, context.voidPromise());
+        toChannel = this::write;
         toChannelCopied = chunk -> {
             int length = chunk.readableBytes();
-            context.write(
-                    context.alloc().directBuffer(length, length).writeBytes(chunk, chunk.readerIndex(), length), context.voidPromise());
+            write(context.alloc().directBuffer(length, length).writeBytes(chunk, chunk.readerIndex(), length));
             chunk.release();
         };
+    }
+
+    private void write(ByteBuf chunk) {
+        if (gatheredBytesMax < 0 && chunk.isReadable()) {
+            gatheredBytesMax = GatheredReplies.REPLY_BYTES_MAX;
+            context.writeAndFlush(chunk.readRetainedSlice(1), context.voidPromise());
+        }
+        context.write(chunk, context.voidPromise());
+    }
+
+    /** Lets the first byte of the next replies leave in a segment of its own. See {@link SocketReceipts}. */
+    void splitNext() {
+        gatheredBytesMax = -1;
     }
 
     /** @param mayWait whether short replies may wait for the end of the event loop's turn */
     void send(ReplyBuffer replies, boolean mayWait) {
         writtenBytes += replies.size();
-        if (outlet != null && replies.size() <= GatheredReplies.REPLY_BYTES_MAX && waitingBytes() == 0) {
+        if (outlet != null && replies.size() <= gatheredBytesMax && waitingBytes() == 0) {
             buffers.gathered().add(outlet, replies, mayWait);
             return;
         }

@@ -8,11 +8,16 @@ import io.granary.resp.ReplyBuffer;
  */
 public final class SessionReplies {
 
+    /** The socket has to take the replies, because memory is low. */
+    private static final int DRAINING = 1;
+    /** The replies to pops have to arrive. */
+    private static final int RECEIPTS = 2;
+
     private final ClientSession session;
     private final SessionOutput output;
     private final LoopBuffers buffers;
-    /** Whether further requests wait until the socket has taken the replies, because memory is low. */
-    private boolean draining;
+    /** Why further requests wait. Unlike a {@link Suspension}, these reasons do not keep the session from reading. */
+    private int holds;
 
     SessionReplies(ClientSession session, SessionOutput output, LoopBuffers buffers) {
         this.session = session;
@@ -43,7 +48,9 @@ public final class SessionReplies {
         }
         session.answers().clear();
         if (size > 0 && pops != null && pops.hasUnsent()) {
-            pops.release(pops.latest());
+            if (!pops.release(pops.latest())) {
+                session.abort();
+            }
             deliver(false);
         } else if (size > 0) {
             deliver(mayWait);
@@ -89,10 +96,6 @@ public final class SessionReplies {
     /** Collects replies that were withheld in the event loop's reply buffer, so that those of many batches leave together. */
     void stage(WithheldReplies replies) {
         session.active();
-        SessionDeliveries pops = session.deliveriesIfAny();
-        if (pops != null) {
-            pops.release(replies.latestPop());
-        }
         buffers.writer().raw(replies.head());
         if (replies.haveChunks()) {
             long size = buffers.replies().size() + replies.bytes() - replies.head().length;
@@ -123,7 +126,7 @@ public final class SessionReplies {
         }
     }
 
-    /** A client that is {@link #draining} may still send requests, because some clients read only after a whole pipeline. */
+    /** A client that is {@link #DRAINING} may still send requests, because some clients read only after a whole pipeline. */
     private void sent(long bytes) {
         SessionDeliveries pops = session.deliveriesIfAny();
         if (pops != null) {
@@ -131,7 +134,7 @@ public final class SessionReplies {
         }
         checkSockets(bytes);
         long waiting = session.contribution().countOutput();
-        if (Math.max(bytes, waiting) > ClientSession.TIGHT_REPLY_BYTES && !draining && session.follower() == null
+        if (Math.max(bytes, waiting) > ClientSession.TIGHT_REPLY_BYTES && (holds & DRAINING) == 0 && session.follower() == null
                 && session.registry().isLowOnMemory()) {
             output.limitSocket();
             awaitSocket();
@@ -146,18 +149,30 @@ public final class SessionReplies {
     }
 
     private void awaitSocket() {
-        if (!draining && output.waitingBytes() > 0) {
-            draining = true;
+        if (output.waitingBytes() > 0) {
+            holds |= DRAINING;
             output.whenSent(() -> session.onLoop(() -> {
-                draining = false;
+                holds &= ~DRAINING;
                 session.resume();
             }));
         }
     }
 
+    /** Lets further requests wait for the {@link SessionDeliveries}, or resumes them. */
+    void awaitReceipts(boolean on) {
+        if (on) {
+            holds |= RECEIPTS;
+        } else if ((holds & RECEIPTS) != 0) {
+            holds &= ~RECEIPTS;
+            if (!session.channel().eventLoop().isShuttingDown()) {
+                session.onLoop(session::resume);
+            }
+        }
+    }
+
     /** Whether so few replies wait that further requests may run. */
     boolean takesReplies() {
-        return !draining && session.channel().isWritable();
+        return holds == 0 && session.channel().isWritable();
     }
 
     /**

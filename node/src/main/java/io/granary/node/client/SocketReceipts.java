@@ -7,6 +7,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +19,14 @@ import org.jspecify.annotations.Nullable;
  * <p>They also count when the connection ends without a FIN of the client. If this node closes it, the system still sends them. And Jedis
  * closes each connection with a reset, which acknowledges nothing, even if it has read the reply. A FIN does acknowledge what the client
  * has got. So what remains unacknowledged after a FIN was sent to a client that had given up.
+ *
+ * <p>A machine that has rebooted, or a router that has forgotten the connection, also answers a reply with a reset. So a reset counts only
+ * if the client was heard shortly before. A live client that has waited for long may delay its acknowledgement, but not that of two
+ * segments. The reply to such a client is therefore {@linkplain #needsSplit split}.
  */
 public final class SocketReceipts implements Receipts {
+
+    private static final long SPLIT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(SendQueue.SILENCE_MS / 2);
 
     private final Channel channel;
     private final LongSupplier written;
@@ -71,6 +78,11 @@ public final class SocketReceipts implements Receipts {
         }
     }
 
+    /** Whether the first byte of a reply has to leave in a segment of its own, if the client has been silent for this time. */
+    public static boolean needsSplit(long silentNanos) {
+        return silentNanos >= SPLIT_AFTER_NANOS;
+    }
+
     @Override
     public long received() {
         return received;
@@ -83,9 +95,9 @@ public final class SocketReceipts implements Receipts {
 
     /** Closes the connection of a dead client. */
     @Override
-    public void look() {
+    public boolean look() {
         if (over || !channel.isActive()) {
-            return;
+            return false;
         }
         long queued = count();
         if (queued == SendQueue.SILENT) {
@@ -93,8 +105,14 @@ public final class SocketReceipts implements Receipts {
             abort();
         } else if (queued == SendQueue.RESET) {
             // otherwise the next read tells whether a FIN came first
-            over = inputEnded;
+            over = inputEnded || SendQueue.wasSilent(channel);
         }
+        return false;
+    }
+
+    @Override
+    public void failed() {
+        look();
     }
 
     /** Counts the acknowledged bytes, and returns the state of the {@link SendQueue}. */

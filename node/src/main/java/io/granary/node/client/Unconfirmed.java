@@ -12,6 +12,7 @@ final class Unconfirmed {
     static final String WITHOUT_LEASE = because("the other primaries have not confirmed this one in time");
     static final String REPLACED = because("this node has become a replica");
     static final String WITHOUT_REPLICAS = because("too few replicas have confirmed the changes in time");
+    static final String REVOKED_POP = because("a planned change could not wait for the reply, so popped elements return to their queue");
 
     /** The error instead of all these if the requests have certainly changed nothing. */
     static final String READ = "TRYAGAIN This node cannot confirm that its data are current and safe";

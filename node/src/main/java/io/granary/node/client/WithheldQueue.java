@@ -135,6 +135,8 @@ final class WithheldQueue {
                 batch.release();
             } else if (verdict instanceof ReplyGate.Verdict.Refuse(String error)) {
                 refuse(batch, error);
+            } else if (!batch.releasePops()) {
+                refuse(batch, Unconfirmed.REVOKED_POP);
             } else {
                 session.replies().stage(batch);
             }
@@ -164,7 +166,7 @@ final class WithheldQueue {
         }
         boolean repeatable = refused.areRepeatable();
         boolean cached = repeatable && session.tracking() != null;
-        if (!refused.answerEachRequest() || session.standalone() || (cached && !hasEffects())) {
+        if (!refused.needVerdict() || !refused.answerEachRequest() || session.standalone() || (cached && !hasEffects())) {
             refused.release();
             session.replies().sendStaged();
             session.abort();

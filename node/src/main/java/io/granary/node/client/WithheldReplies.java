@@ -118,6 +118,11 @@ final class WithheldReplies {
         return latestPop;
     }
 
+    /** Lets the replies to the pops among these leave. Returns false if one was revoked. */
+    boolean releasePops() {
+        return latestPop == 0 || session.deliveries().release(latestPop);
+    }
+
     /** Takes over replies from their buffer. */
     void take(ReplyBuffer buffer) {
         SessionDeliveries pops = session.deliveriesIfAny();

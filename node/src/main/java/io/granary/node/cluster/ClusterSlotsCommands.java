@@ -176,10 +176,15 @@ public final class ClusterSlotsCommands {
             NameFilter counted = isInTransit((int) slot) ? NameFilter.ALL : call.countedKeys();
             call.reply().integer(stores(call, (int) slot).stream()
                     .mapToLong(store -> !counted.isAll() ? count(store, counted) : markers ? store.size() : store.sizeWithoutMarkers())
-                    .sum());
+                    .sum() + emptiedQueues(call, (int) slot).size());
         } finally {
             lock.unlock();
         }
+    }
+
+    /** A tool has to migrate a queue to which popped elements may return, even if it is empty. */
+    private List<byte[]> emptiedQueues(SlotCall call, int slot) {
+        return isInTransit(slot) ? call.keyspace().deliveries().emptiedQueues(slot, stores(call, slot)) : List.of();
     }
 
     private static long count(SlotStore store, NameFilter counted) {
@@ -204,7 +209,12 @@ public final class ClusterSlotsCommands {
         StripeLock lock = call.keyspace().lock((int) slot);
         lock.lock();
         try {
-            replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot), call.readableKeys());
+            NameFilter readable = call.readableKeys();
+            long mark = call.reply().buffer().mark();
+            long keys = replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot), readable);
+            List<byte[]> queues = emptiedQueues(call, (int) slot).stream().filter(readable::matches).limit(count - keys).toList();
+            queues.forEach(call.reply()::bulk);
+            call.reply().arrayBefore(mark, keys + queues.size());
         } finally {
             lock.unlock();
         }
@@ -235,9 +245,8 @@ public final class ClusterSlotsCommands {
         return isInTransit(slot);
     }
 
-    /** Replies with the first keys of a slot, database by database. A name that is in several of them is there once. */
-    private static void replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers, NameFilter readable) {
-        long mark = reply.buffer().mark();
+    /** Writes the first keys of a slot, database by database, and returns their number. A name in several of them is there once. */
+    private static long replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers, NameFilter readable) {
         long replied = 0;
         for (int i = 0; i < stores.size(); i++) {
             SlotStore store = stores.get(i);
@@ -250,7 +259,7 @@ public final class ClusterSlotsCommands {
                 replied++;
             }
         }
-        reply.arrayBefore(mark, replied);
+        return replied;
     }
 
     /** The first wanted records of a scan. */

@@ -28,7 +28,7 @@ public final class PauseBarrier {
     private final Keyspace keyspace;
     private final List<Gate> gates = new CopyOnWriteArrayList<>();
     private final AtomicInteger transfers = new AtomicInteger();
-    private volatile Pops pops = (_, _, _) -> { };
+    private volatile Pops pops = (_, _, _) -> true;
 
     /** What is about to leave this node. */
     public enum Leaving {
@@ -43,8 +43,12 @@ public final class PauseBarrier {
     /** The pops whose replies are on their way. */
     @FunctionalInterface
     public interface Pops {
-        /** @param queues the keys whose pops it waits for */
-        void settle(IntPredicate slots, Predicate<byte[]> queues, Leaving leaving);
+        /**
+         * Returns whether no element of these pops can return any more.
+         *
+         * @param queues the keys whose pops it waits for
+         */
+        boolean settle(IntPredicate slots, Predicate<byte[]> queues, Leaving leaving);
     }
 
     public PauseBarrier(Keyspace keyspace) {
@@ -107,17 +111,21 @@ public final class PauseBarrier {
         pops.settle(_ -> true, _ -> true, Leaving.NODE);
     }
 
-    /** As {@link #settlePops()}, for held slots. */
-    public void settlePops(SlotSet slots) {
-        pops.settle(slots::contains, _ -> true, Leaving.SLOTS);
+    /** As {@link #settlePops()}, for held slots. Returns false if elements may still return to one of their keys. */
+    public boolean settlePops(SlotSet slots) {
+        return pops.settle(slots::contains, _ -> true, Leaving.SLOTS);
     }
 
-    /** As {@link #settlePops()}, for some keys of a held slot. */
-    public void settlePops(int slot, List<byte[]> keys) {
-        if (hasSeenPops()) {
-            Set<ByteBuffer> names = keys.stream().map(ByteBuffer::wrap).collect(Collectors.toSet());
-            pops.settle(each -> each == slot, key -> names.contains(ByteBuffer.wrap(key)), Leaving.KEYS);
+    /**
+     * As {@link #settlePops()}, for some keys of a held slot, after {@link #transferBegins}. Returns false if elements may still return to
+     * one of them.
+     */
+    public boolean settlePops(int slot, List<byte[]> keys) {
+        if (keyspace.deliveries().isEmpty()) {
+            return true;
         }
+        Set<ByteBuffer> names = keys.stream().map(ByteBuffer::wrap).collect(Collectors.toSet());
+        return pops.settle(each -> each == slot, key -> names.contains(ByteBuffer.wrap(key)), Leaving.KEYS);
     }
 
     /** Whether this process has had a delivery record, of its own or of its primary. */

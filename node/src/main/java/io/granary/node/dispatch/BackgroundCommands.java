@@ -177,6 +177,11 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         return services.condition().budget().roomBytes() >= bytes;
     }
 
+    /** As {@link #hasMemoryForBuffers}, for work that has to finish. It may take the reserve. */
+    boolean hasReserveFor(long bytes) {
+        return !services.condition().budget().refusesReserve(bytes);
+    }
+
     /** Whether the data can grow by so many bytes without an eviction. */
     public boolean fitsWithoutEviction(long bytes) {
         return services.memory().missingBytes(bytes) == 0;
@@ -295,6 +300,16 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         unit.set(request, command, slot, Unit.hash(services.keyspace(), command, request));
         locked.runAgain(unit, command.body(), nowMs);
         return InternalRequests.takeReply(buffers.replies());
+    }
+
+    /** As {@link #run(Request)}, for a request whose memory is freed before the end of the step. */
+    Frame runCopied(Request request) {
+        call.effects().copying(true);
+        try {
+            return run(request);
+        } finally {
+            call.effects().copying(false);
+        }
     }
 
     @Override

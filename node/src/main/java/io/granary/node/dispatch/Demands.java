@@ -105,11 +105,11 @@ final class Demands {
     }
 
     private void declareLists() {
-        declare(Kind.CHANGE, "LPOP", it -> popped(it, "LRANGE", true, number(it, 2, 1)));
-        declare(Kind.CHANGE, "RPOP", it -> popped(it, "LRANGE", false, number(it, 2, 1)));
-        declare(Kind.CHANGE, "BLPOP", it -> popped(it, "LRANGE", true, 1));
-        declare(Kind.CHANGE, "BRPOP", it -> popped(it, "LRANGE", false, 1));
-        declare(Kind.CHANGE, "LMPOP BLMPOP", it -> poppedOfMany(it, "LRANGE", "LEFT"));
+        declare(Kind.CHANGE, "LPOP", it -> delivered(it, popped(it, "LRANGE", true, number(it, 2, 1))));
+        declare(Kind.CHANGE, "RPOP", it -> delivered(it, popped(it, "LRANGE", false, number(it, 2, 1))));
+        declare(Kind.CHANGE, "BLPOP", it -> delivered(it, popped(it, "LRANGE", true, 1)));
+        declare(Kind.CHANGE, "BRPOP", it -> delivered(it, popped(it, "LRANGE", false, 1)));
+        declare(Kind.CHANGE, "LMPOP BLMPOP", it -> delivered(it, poppedOfMany(it, "LRANGE", "LEFT")));
         declare(Kind.MOVE, "RPOPLPUSH BRPOPLPUSH", it -> STORED_COPIES * popped(it, "LRANGE", false, 1));
         declare(Kind.MOVE, "LMOVE BLMOVE", it -> STORED_COPIES * popped(it, "LRANGE", it.request().is(3, "LEFT"), 1));
         declare(Kind.MOVE, "LMOVEM BLMOVEM", it -> (STORED_COPIES + 1)
@@ -118,11 +118,11 @@ final class Demands {
 
     private void declareSets() {
         declare(Kind.CHANGE, "SPOP", it -> replicated(it, it.read("SRANDMEMBER", word(1), Math.max(0, number(it, 2, 1)))));
-        declare(Kind.CHANGE, "ZPOPMIN", it -> popped(it, "ZRANGE", true, number(it, 2, 1)));
-        declare(Kind.CHANGE, "ZPOPMAX", it -> popped(it, "ZRANGE", false, number(it, 2, 1)));
-        declare(Kind.CHANGE, "BZPOPMIN", it -> popped(it, "ZRANGE", true, 1));
-        declare(Kind.CHANGE, "BZPOPMAX", it -> popped(it, "ZRANGE", false, 1));
-        declare(Kind.CHANGE, "ZMPOP BZMPOP", it -> poppedOfMany(it, "ZRANGE", "MIN"));
+        declare(Kind.CHANGE, "ZPOPMIN", it -> delivered(it, popped(it, "ZRANGE", true, number(it, 2, 1))));
+        declare(Kind.CHANGE, "ZPOPMAX", it -> delivered(it, popped(it, "ZRANGE", false, number(it, 2, 1))));
+        declare(Kind.CHANGE, "BZPOPMIN", it -> delivered(it, popped(it, "ZRANGE", true, 1)));
+        declare(Kind.CHANGE, "BZPOPMAX", it -> delivered(it, popped(it, "ZRANGE", false, 1)));
+        declare(Kind.CHANGE, "ZMPOP BZMPOP", it -> delivered(it, poppedOfMany(it, "ZRANGE", "MIN")));
         declare(Kind.MOVE, "ZMOVE BZMOVE", it -> STORED_COPIES * replicated(it, it.request().is(3, "BYSCORE")
                 ? it.read("ZRANGEBYSCORE", word(1), new Arguments(4, 6), "WITHSCORES", "LIMIT", 0, option(it, "COUNT", -1))
                 : popped(it, "ZRANGE", it.request().is(3, "MIN"), option(it, "COUNT", 1))));
@@ -203,6 +203,11 @@ final class Demands {
     static boolean overdraws(Command<?> command, Request request) {
         return command.is(CommandFlag.RUNS_SCRIPT) ? !command.is(CommandFlag.READONLY)
                 : command.group() == Group.STREAM && command.name().equals("XREADGROUP") && request.is(request.count() - 1, ">");
+    }
+
+    /** The reply of a pop, and the copy in its delivery record. */
+    private static long delivered(Forecast it, long replyBytes) {
+        return it.recording() ? 2 * replyBytes : replyBytes;
     }
 
     /** The reply with the first or last elements of the sources. */

@@ -79,7 +79,8 @@ final class HeldKeys {
                 int offset = request.offset(argument);
                 int length = request.length(argument);
                 KeyState state = KeyState.of(store, request.bytes(), offset, length, nowMs);
-                census.count(request.bytes().asSlice(offset, length), state == KeyState.LIVE);
+                MemorySegment name = request.bytes().asSlice(offset, length);
+                census.count(name, state == KeyState.LIVE || keyspace.deliveries().isOpen(store, name));
                 if (state == KeyState.LIVE && LinkedKeys.concern(command)) {
                     // a compaction must not run while only one of its keys has moved
                     LinkedKeys.of(store, request, argument).forEach(

@@ -385,10 +385,10 @@ public class NodeCall extends SlotCall {
                 && !(caller.transaction().running() && (caller.transaction().queue().flags() & CommandFlag.RUNS_SCRIPT.bit()) != 0);
     }
 
-    /** Redis and Valkey, and tools that read the log as replicas, get only the pop. */
+    /** If only Redis, Valkey or other tools read the log, they get only the pop. */
     @Override
     protected boolean logsDeliveries() {
-        return log.replicasHave(FeatureLevel.V0_7_0);
+        return log.hasReader(FeatureLevel.V0_7_0);
     }
 
     @Override

@@ -7,14 +7,10 @@ import io.granary.node.condition.PauseBarrier;
 import io.granary.node.condition.Restriction;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Timer;
-import io.granary.resp.Frame;
 import io.granary.slots.keyspace.Deliveries;
 import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.Delivery.State;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.PoppedElements;
-import io.granary.slots.keyspace.SlotStore;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -126,8 +122,12 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
         commands.endDeliveries(deliveries.takeDelivered(slot));
         boolean any = false;
         for (Delivery each : returning.reversed()) {
+            if (each.state() == State.DELIVERED) {
+                // its reply has arrived meanwhile, so it may be removed already
+                continue;
+            }
             commands.select(each.isObsolete() ? 0 : each.store().database());
-            boolean ended = each.isObsolete() || hasLeft(slot) || (mayReturn(commands, each, slot) && putBack(commands, each));
+            boolean ended = each.isObsolete() || hasLeft(slot) || (mayReturn(each, slot) && Requeuing.putBack(commands, each));
             if (ended) {
                 deliveries.remove(slot, each.id());
             } else {
@@ -150,94 +150,51 @@ public final class Redelivery implements PauseBarrier.Pops, AutoCloseable {
         return true;
     }
 
-    /** While a slot moves key by key, a missing queue belongs to the target. */
-    private boolean mayReturn(BackgroundCommands commands, Delivery record, int slot) {
+    /** While a slot moves key by key, a queue stays at the source as long as it is {@linkplain Deliveries#isOpen open}. */
+    private boolean mayReturn(Delivery record, int slot) {
         ClusterView view = keyspace.clustered() ? services.view() : null;
-        boolean here = view == null || view.importingFrom(slot) != null
-                || (view.isMine(slot) && (view.migratingTo(slot) == null || exists(commands, record)));
+        boolean here = view == null || view.isMine(slot) || view.importingFrom(slot) != null;
         return here && condition.refusalOfWrites(keyspace.numbers().standaloneServer(record.store().database())) == null;
-    }
-
-    /** The store keeps an expired key until it is reclaimed. */
-    private static boolean exists(BackgroundCommands commands, Delivery record) {
-        SlotStore store = record.store();
-        long queue = store.find(record.elements().key());
-        return queue != SlotStore.NONE && (store.expiry(queue) < 0 || store.expiry(queue) >= commands.nowMs());
-    }
-
-    /** Returns false if the elements have to return later. They are dropped if their queue has expired, or the key has another type. */
-    private boolean putBack(BackgroundCommands commands, Delivery record) {
-        PoppedElements elements = record.elements();
-        String command = switch (elements.origin()) {
-            case LEFT -> "LPUSH";
-            case RIGHT -> "RPUSH";
-            case SORTED_SET -> "ZADD";
-        };
-        boolean expires = elements.expiryMs() >= 0 && !exists(commands, record);
-        if ((expires && elements.expiryMs() < commands.nowMs()) || commands.missing(List.of(command, "PEXPIREAT")) != null) {
-            return true;
-        }
-        if (commands.run(request(command, elements)) instanceof Frame.ErrorFrame(String error)) {
-            return error.startsWith("WRONGTYPE");
-        }
-        if (expires) {
-            commands.run(bytes("PEXPIREAT"), elements.key(), bytes(Long.toString(elements.expiryMs())));
-        }
-        return true;
-    }
-
-    /** A member that was added again since the pop keeps its new score. */
-    private static byte[][] request(String command, PoppedElements elements) {
-        boolean scored = elements.origin() == PoppedElements.Origin.SORTED_SET;
-        List<byte[]> words = new ArrayList<>(List.of(bytes(command), elements.key()));
-        if (scored) {
-            words.add(bytes("NX"));
-        }
-        for (PoppedElements.Element each : elements.list().reversed()) {
-            if (scored) {
-                words.add(bytes(Double.toString(each.score()).replace("Infinity", "inf")));
-            }
-            byte[] element = new byte[each.bytes().remaining()];
-            each.bytes().get(element);
-            words.add(element);
-        }
-        return words.toArray(byte[][]::new);
-    }
-
-    private static byte[] bytes(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 
     // ---- planned changes ----
 
     @Override
-    public void settle(IntPredicate slots, Predicate<byte[]> queues, PauseBarrier.Leaving leaving) {
+    public boolean settle(IntPredicate slots, Predicate<byte[]> queues, PauseBarrier.Leaving leaving) {
         if (deliveries.isEmpty() || !isPrimary()) {
-            return;
+            return true;
         }
         List<Integer> concerned = deliveries.slots().stream().filter(slots::test).toList();
+        Predicate<Delivery> leaves = each -> queues.test(each.elements().key());
+        boolean settled = true;
         try (BackgroundCommands commands = background.get()) {
             List<Delivery> sending = new ArrayList<>();
             for (int slot : concerned) {
-                commands.inSlot(slot, () -> true, () -> sending.addAll(
-                        deliveries.select(slot, each -> each.state() == State.SENDING && queues.test(each.elements().key()))));
+                commands.inSlot(slot, () -> true,
+                        () -> sending.addAll(deliveries.select(slot, each -> each.state() == State.SENDING && leaves.test(each))));
             }
             awaitReplies(sending);
+            sending.forEach(Delivery::revoke);
             for (int slot : concerned) {
-                // a failover that has paused writes may have told its successor the end of the log
-                commands.inSlot(slot, () -> isPrimary() && (leaving == PauseBarrier.Leaving.NODE || !condition.paused()),
-                        () -> end(commands, slot, returning(slot, leaving)));
+                settled &= endAll(commands, slot, leaving == PauseBarrier.Leaving.NODE ? _ -> false : leaves, leaving);
             }
             commands.wakeReaders();
         }
+        return settled;
     }
 
-    private List<Delivery> returning(int slot, PauseBarrier.Leaving leaving) {
-        return switch (leaving) {
-            case NODE -> List.of();
-            case KEYS -> deliveries.takeUndelivered(slot);
-            case SLOTS -> deliveries.select(slot, each -> each.state() != State.DELIVERED);
-        };
+    /** Ends the delivered records of a slot, and returns the elements of the chosen others. Returns whether none of those remains. */
+    private boolean endAll(BackgroundCommands commands, int slot, Predicate<Delivery> chosen, PauseBarrier.Leaving leaving) {
+        Predicate<Delivery> open = each -> each.state() != State.DELIVERED && chosen.test(each);
+        boolean[] none = {false};
+        commands.inSlot(slot, () -> true, () -> {
+            // A failover that has paused writes may have told its successor the end of the log. It waits for a transfer of keys.
+            if (isPrimary() && (leaving != PauseBarrier.Leaving.SLOTS || !condition.paused())) {
+                end(commands, slot, deliveries.select(slot, open));
+            }
+            none[0] = deliveries.select(slot, open).isEmpty();
+        });
+        return none[0];
     }
 
     private void awaitReplies(List<Delivery> sending) {

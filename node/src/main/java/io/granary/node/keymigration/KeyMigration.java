@@ -115,7 +115,6 @@ final class KeyMigration {
         boolean whole = false;
         try {
             services.barrier().await(slot);
-            services.barrier().settlePops(transfer.slot(), transfer.keys());
             for (int from = 0; from < transfer.keys().size();) {
                 from = sendPiece(from);
             }
@@ -164,6 +163,9 @@ final class KeyMigration {
     }
 
     private int sendPieceNow(int from) throws TransferException {
+        if (from == 0 && !transfer.copy() && !services.barrier().settlePops(transfer.slot(), transfer.keys())) {
+            throw TransferException.popsInFlight();
+        }
         while (true) {
             List<byte[]> sent = new ArrayList<>();
             try {

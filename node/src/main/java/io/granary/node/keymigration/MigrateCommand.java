@@ -109,7 +109,7 @@ public final class MigrateCommand {
         }
         List<byte[]> keys = new ArrayList<>();
         for (int i = options.keys.nextSetBit(0); i >= 0; i = options.keys.nextSetBit(i + 1)) {
-            if (call.lookupRead(i) != SlotStore.NONE) {
+            if (call.lookupRead(i) != SlotStore.NONE || isOpenQueue(call, call.store(), i)) {
                 keys.add(HeapRoom.copy(call.request(), i));
             }
         }
@@ -135,8 +135,9 @@ public final class MigrateCommand {
         List<Transfer> others = new ArrayList<>();
         for (SlotStore store : call.keyspace().stores(selected.slot())) {
             if (store.database() != 0 && numbers.areDistributed(store.database())) {
-                List<byte[]> keys = options.keys.stream().mapToObj(call.request()::toBytes)
-                        .filter(key -> store.find(key) != SlotStore.NONE).toList();
+                List<byte[]> keys = options.keys.stream()
+                        .filter(i -> store.find(call.request().toBytes(i)) != SlotStore.NONE || isOpenQueue(call, store, i))
+                        .mapToObj(call.request()::toBytes).toList();
                 if (!keys.isEmpty()) {
                     call.requireRightsIn(store.database());
                     others.add(selected.of(store.database(), numbers.forClients(store.database()), keys));
@@ -144,6 +145,11 @@ public final class MigrateCommand {
             }
         }
         return others;
+    }
+
+    private static boolean isOpenQueue(NodeCall call, SlotStore store, int argument) {
+        Request request = call.request();
+        return call.keyspace().deliveries().isOpen(store, request.bytes().asSlice(request.offset(argument), request.length(argument)));
     }
 
     /** Parses the port like atoi: a text that is not a port leads to no server. */

@@ -46,6 +46,10 @@ final class TransferException extends Exception {
         return new TransferException("IOERR error or timeout waiting for the write quorum and the lease of this node", true);
     }
 
+    static TransferException popsInFlight() {
+        return new TransferException("TRYAGAIN Popped elements have to return to a key before it can move", true);
+    }
+
     /** Whether a new connection would not help: the timeout has passed, or the target has refused. */
     boolean isFinal() {
         return timedOut;

@@ -24,6 +24,7 @@ public final class LogFeatures {
     }
 
     private volatile Reader lowest = Reader.NONE;
+    private volatile FeatureLevel highest = FeatureLevel.LATEST;
     private volatile Consumer<FeatureLevel> onTooNew = _ -> { };
     /** For each level, the log's offset before the latest unit that needs the level. */
     private final AtomicLongArray lastUse = new AtomicLongArray(FeatureLevel.LATEST.ordinal() + 1);
@@ -78,6 +79,15 @@ public final class LogFeatures {
     /** Sets the replica with the lowest level. */
     public void lowest(Reader reader) {
         lowest = reader;
+    }
+
+    /** The highest level of a replica; the latest one if there are no replicas. */
+    FeatureLevel highest() {
+        return highest;
+    }
+
+    public void highest(FeatureLevel level) {
+        highest = level;
     }
 
     /** Sets the listener for commands from this node's primary with a level that not all replicas of this node have. */

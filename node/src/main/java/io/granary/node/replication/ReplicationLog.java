@@ -325,8 +325,8 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     @Override
-    public boolean replicasHave(FeatureLevel level) {
-        return features.lowest().level().includes(level);
+    public boolean hasReader(FeatureLevel level) {
+        return recorded || features.highest().includes(level);
     }
 
     @Override

@@ -400,7 +400,10 @@ final class Export implements Runnable {
         if (!services.barrier().awaitTransfers(() -> services.clock().nanos() - began < TRANSFERS_NANOS_MAX)) {
             throw GivenUp.failed("Keys are on their way to another server by MIGRATE");
         }
-        services.barrier().settlePops(job.slots());
+        if (!services.barrier().settlePops(job.slots())) {
+            postpone("Popped elements have to return to their queues");
+            return false;
+        }
         Frame ready = stream.sendEnd(timeoutMs);
         if (ready == null) {
             postpone("The target is not ready in time");

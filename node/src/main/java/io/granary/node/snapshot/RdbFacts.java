@@ -3,7 +3,6 @@ package io.granary.node.snapshot;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.SlotSet;
-import io.granary.slots.keyspace.Deliveries;
 import io.granary.slots.packed.NativeBytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +21,6 @@ final class RdbFacts {
     private static final int SLOTS_CHARS_MAX = 100_000;
 
     private final List<String> imports = new ArrayList<>();
-    private final List<byte[]> deliveries = new ArrayList<>();
-    private long deliveryBytes;
     private SlotSet ownedSlots = SlotSet.EMPTY;
     private String producer = "";
     private @Nullable String replicationId;
@@ -50,12 +47,6 @@ final class RdbFacts {
             case RdbOrigin.IMPORT -> {
                 if (imports.size() < IMPORTS_MAX && value.length() <= SLOTS_CHARS_MAX) {
                     imports.add(value.text(SLOTS_CHARS_MAX));
-                }
-            }
-            case RdbOrigin.DELIVERY -> {
-                if (deliveryBytes + value.length() <= Deliveries.COPIED_BYTES_MAX) {
-                    deliveryBytes += value.length();
-                    deliveries.add(value.toArray());
                 }
             }
             case RdbOrigin.ANCESTORS -> ancestors = ancestors(value);
@@ -116,11 +107,6 @@ final class RdbFacts {
     /** See {@link OpenImports}. */
     List<String> imports() {
         return imports;
-    }
-
-    /** See {@link Deliveries#save}. */
-    List<byte[]> deliveries() {
-        return deliveries;
     }
 
     SlotSet ownedSlots() {

@@ -25,6 +25,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.HitsClock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.LargeValueVisitor;
+import io.granary.slots.keyspace.SavedDeliveries;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -207,12 +208,13 @@ public final class RdbStream {
         SinkChannel channel = new SinkChannel(services.allocator(), sink);
         Codec codec = form.codec();
         try (LargeValues largeValues = new LargeValues();
+                SavedDeliveries deliveries = new SavedDeliveries();
                 RecordCopies taken = new RecordCopies(services, largeValues, this::abortSoon);
                 Compressor compressor = codec == null ? null : Compressor.of(codec, Envelope.RDB, Compressor.Target.of(channel))) {
             copies = taken;
             SnapshotWalk walk = services.keyspace().snapshot(slots(), taken);
             RdbOrigin[] origin = new RdbOrigin[1];
-            walk.begin(() -> origin[0] = cut(atTheCut));
+            walk.begin(() -> origin[0] = cut(atTheCut, deliveries));
             cutTaken.countDown();
             try (SnapshotWriter out = writer(compressor == null ? channel : compressor, origin[0])) {
                 writer = out;
@@ -261,9 +263,9 @@ public final class RdbStream {
         return !ofServer() || StandaloneDatabases.contain(index) && StandaloneDatabases.serverOf(index) == form.standaloneServer();
     }
 
-    /** Commands cannot name open imports. Readers recognize an RDB by its first bytes, whatever the name of the file is. */
+    /** Commands cannot name open imports or delivery records. Readers recognize an RDB by its first bytes, whatever its name is. */
     private SnapshotWriter writer(WritableByteChannel channel, RdbOrigin origin) {
-        if (form.commands() && origin.imports().isEmpty()) {
+        if (form.commands() && origin.imports().isEmpty() && origin.deliveries().isEmpty()) {
             return new CommandWriter(channel);
         }
         RdbWriter rdb = new RdbWriter(channel, form.version(), form.codec() == null && services.packs(), services.sums());
@@ -281,7 +283,7 @@ public final class RdbStream {
     }
 
     /** Records the state at the moment of the snapshot. All slots are locked. */
-    private RdbOrigin cut(Supplier<ReplicationPoint> atTheCut) {
+    private RdbOrigin cut(Supplier<ReplicationPoint> atTheCut, SavedDeliveries deliveries) {
         ReplicationPoint point = atTheCut.get();
         functions = services.functions().codes();
         policy = services.policy();
@@ -301,13 +303,15 @@ public final class RdbStream {
                 Version.REDIS, nowMs / 1000, services.keyspace().plainMemory(), ofServer() ? null : point, form.aofBase(),
                 ofServer() ? 0 : services.sourceVersion().get(), ofServer() ? List.of() : services.imports().describe(),
                 ofServer() ? "" : services.ownedSlots().toString(), services.keyspace().usedMemory(), compression(),
-                deliveries());
+                save(deliveries));
     }
 
     /** Redis and Valkey get no delivery records. */
-    private List<byte[]> deliveries() {
-        boolean wanted = form.data() && !ofServer() && form.level().includes(FeatureLevel.V0_7_0);
-        return wanted ? services.keyspace().deliveries().save() : List.of();
+    private List<SavedDeliveries.Entry> save(SavedDeliveries deliveries) {
+        if (form.data() && !ofServer() && form.level().includes(FeatureLevel.V0_7_0)) {
+            services.keyspace().deliveries().save(deliveries);
+        }
+        return deliveries.entries();
     }
 
     /** The dictionaries for the reader. The file of a standalone server gets none, because they contain pieces of other servers' values. */

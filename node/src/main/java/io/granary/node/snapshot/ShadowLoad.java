@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.CompressionField;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.MisplacedKeys;
@@ -15,6 +16,7 @@ import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
+import io.granary.slots.keyspace.SavedDeliveries;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
@@ -48,6 +50,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private final EvictionPolicy policy;
     private final CollectionLimits limits;
     private final RdbFacts facts = new RdbFacts();
+    private final SavedDeliveries deliveries = new SavedDeliveries();
     private final FunctionStore.Loading functions;
     private final KeyDelay delay;
     private final SkippedValues skipped;
@@ -237,6 +240,10 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
                 compress(state);
             } else if (name.equals(LimitField.NAME)) {
                 limit(LimitField.of(value), value);
+            } else if (name.equals(RdbOrigin.DELIVERY)) {
+                deliveries.readHead(value.segment().asSlice(0, value.length()));
+            } else if (name.equals(RdbOrigin.POPPED)) {
+                deliveries.readElements(value.segment().asSlice(0, value.length()));
             } else {
                 facts.add(name, value);
             }
@@ -330,7 +337,8 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         keyspace.lockAll();
         try {
             keyspace.replaceBy(shadow, services.clock().unixMs());
-            keyspace.deliveries().load(facts.deliveries());
+            keyspace.deliveries().load(deliveries);
+            deliveries.close();
             functions.swapIn();
             services.imports().loaded(facts.imports());
             ended = true;
@@ -378,6 +386,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     public void close() {
         if (!ended) {
             ended = true;
+            deliveries.close();
             shadow.discard();
             onEnd.accept(this, null);
         }

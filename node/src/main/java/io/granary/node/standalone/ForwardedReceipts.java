@@ -68,12 +68,19 @@ final class ForwardedReceipts {
         }
 
         @Override
-        public void look() {
+        public boolean look() {
             Channel reporter = nodes.get(node);
-            if (reporter != null && !over) {
-                asking.put(mark, this);
-                ReceiptLines.send(reporter, mark);
+            if (reporter == null || over) {
+                return false;
             }
+            asking.put(mark, this);
+            ReceiptLines.send(reporter, mark);
+            return true;
+        }
+
+        @Override
+        public void failed() {
+            // the forwarding node reports what its client has got
         }
 
         @Override

@@ -65,6 +65,8 @@ final class Join extends ClosingHandler {
     /** What the client has received from the latest owner that has served it; null before the first one. */
     private @Nullable SocketReceipts receipts;
     private long repliedBytes;
+    /** When the client has last sent a request, or was made to acknowledge a reply. */
+    private long heardNanos;
 
     /** Creates the handler of the client's connection. */
     Join(StandaloneEntrance entrance, Channel client, boolean secured) {
@@ -72,6 +74,7 @@ final class Join extends ClosingHandler {
         this.client = client;
         this.secured = secured;
         begunNanos = entrance.nanos();
+        heardNanos = begunNanos;
     }
 
     /** The user that the client's certificate names. */
@@ -135,6 +138,7 @@ final class Join extends ClosingHandler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
+        heardNanos = entrance.nanos();
         // Netty closes an encrypted connection at its FIN, without an event
         if (receipts != null && client.unsafe().recvBufAllocHandle().lastBytesRead() < 0) {
             receipts.inputEnded();
@@ -168,6 +172,13 @@ final class Join extends ClosingHandler {
             receipts.inputEnded();
         }
         context.fireUserEventTriggered(event);
+    }
+
+    @Override
+    protected void failed() {
+        if (receipts != null) {
+            receipts.failed();
+        }
     }
 
     @Override
@@ -439,6 +450,12 @@ final class Join extends ClosingHandler {
     void reply(ByteBuf bytes) {
         repliedBytes += bytes.readableBytes();
         entrance.passed(bytes.readableBytes());
+        long nowNanos = entrance.nanos();
+        if (SocketReceipts.needsSplit(nowNanos - heardNanos) && bytes.isReadable()) {
+            // it may answer a pop
+            heardNanos = nowNanos;
+            client.writeAndFlush(bytes.readRetainedSlice(1), client.voidPromise());
+        }
         client.write(bytes, client.voidPromise());
     }
 

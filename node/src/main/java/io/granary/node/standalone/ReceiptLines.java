@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import java.util.function.BiConsumer;
 
 /** Either end of the connection that carries the lines of {@link ReceiptReports}. */
@@ -18,6 +19,13 @@ final class ReceiptLines extends ClosingHandler {
 
     ReceiptLines(BiConsumer<Channel, String> reader) {
         this.reader = reader;
+    }
+
+    /** The lines of one turn of the event loop leave together. */
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        context.pipeline().addBefore(context.name(), null,
+                new FlushConsolidationHandler(FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true));
     }
 
     /** Drops the line if the other node does not read. The owner repeats its questions. */

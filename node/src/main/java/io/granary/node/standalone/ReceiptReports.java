@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * Tells the owner of a standalone server how many bytes of its replies have reached the clients that this node forwards. This node does not
- * decode the replies, so the owner asks for the clients that have popped elements. One connection to the owner carries these lines:
+ * decode the replies, so the owner asks after each pop of a client. One connection to the owner carries these lines:
  *
  * <pre>
  * to the owner, once    RECEIPTS node-id

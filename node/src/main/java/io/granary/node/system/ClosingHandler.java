@@ -10,6 +10,12 @@ public abstract class ClosingHandler extends ChannelInboundHandlerAdapter {
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         Uncaught.reportIfBug(cause);
+        failed();
         context.close();
+    }
+
+    /** Called before the connection is closed, while its socket can still be queried. */
+    protected void failed() {
+        // most handlers have nothing to ask
     }
 }

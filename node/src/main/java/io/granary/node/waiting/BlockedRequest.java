@@ -251,6 +251,18 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         return true;
     }
 
+    /**
+     * Keeps a write from taking an element that has returned to a queue whose slot is held, and that may be at another node already. The
+     * lock of the keys is held.
+     */
+    boolean postponeIfHeld() {
+        boolean held = command.is(CommandFlag.WRITE) && services.condition().holds(slot);
+        if (held) {
+            lineIsDueAt(services.clock().unixMs());
+        }
+        return held;
+    }
+
     private Route route(ClusterView view) {
         return Router.routeWaiting(view, slot, session.readOnly() && !command.is(CommandFlag.WRITE));
     }
@@ -285,7 +297,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         client.reply(!write && services.condition().linearizable() ? Suspension.NO_WRITE : term, writer -> {
             Delivery record = unsent.getAndSet(null);
             if (record != null) {
-                session.deliveries().add(record);
+                session.deliveries().addAfterWait(record);
             }
             if (term == Suspension.NO_WRITE) {
                 session.suspension().read(readTo);

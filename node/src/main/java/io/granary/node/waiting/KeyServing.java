@@ -100,6 +100,9 @@ final class KeyServing implements BlockedOnKeys {
 
     /** Runs the command of a client again. Returns whether the client still waits. */
     private boolean waitsOn(BlockedRequest client) {
+        if (client.postponeIfHeld()) {
+            return true;
+        }
         if (!client.session().hasAbandonedWait() && !client.redirectIfMoved() && client.claim()) {
             client.session().runFor(() -> run(client));
         } else {

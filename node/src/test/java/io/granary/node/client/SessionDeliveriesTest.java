@@ -3,19 +3,24 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.client.LoopFixture.Peer;
-import io.granary.node.replication.LogFeatures;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Deliveries;
 import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.Delivery.State;
+import io.granary.slots.keyspace.PoppedElements;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.packed.PackedElement;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -133,10 +138,10 @@ class SessionDeliveriesTest {
         socketFull = true;
         send("LPOP list;ZPOPMIN sorted");
         confirm();
-        long room = loop.keyspace.deliveries().roomBytes();
+        long room = loop.keyspace.deliveries().shareBytes();
         loop.connect().send("DEL other list\r\n");
         assertThat(records()).extracting(Delivery::isObsolete).containsExactly(true, false);
-        assertThat(loop.keyspace.deliveries().roomBytes()).isEqualTo(room);
+        assertThat(loop.keyspace.deliveries().shareBytes()).isEqualTo(room);
 
         send("RPUSH list job;LPOP list");
         assertThat(records()).extracting(Delivery::isObsolete).containsExactly(true, false, false);
@@ -144,28 +149,49 @@ class SessionDeliveriesTest {
         assertThat(records()).extracting(Delivery::isObsolete).containsExactly(true, false, true);
     }
 
-    @Test
-    void aPopBeyondTheLimitOfTheHeapRunsWithoutARecord() {
+    /** Adds records as if they came from a primary. */
+    private void fillHeapWhile(BooleanSupplier hasRoom) {
         Deliveries all = loop.keyspace.deliveries();
-        send("RPUSH large " + "x".repeat(50_000) + ";LPOP large");
-        Delivery large = records().getFirst();
-        for (long id = 0; all.roomBytes() > 0; id++) {
-            all.copy(id, large.store(), large.elements());
+        SlotStore store = loop.keyspace.store(0, 0);
+        loop.connect().send("RPUSH large " + "x".repeat(50_000) + "\r\n");
+        long record = store.find("large".getBytes(StandardCharsets.US_ASCII));
+        PoppedElements.Builder large = PoppedElements.Builder.of(PoppedElements.Origin.LEFT, store, record, Long.MAX_VALUE);
+        large.add(new PackedElement().read(MemorySegment.ofArray(new byte[50_000]), 0, 50_000));
+        PoppedElements elements = large.build();
+        for (long id = 0; hasRoom.getAsBoolean(); id++) {
+            all.announce(0, id);
+            all.copyAnnounced(store, elements);
         }
-        int before = records().size();
-        send("LPOP list");
-        confirm();
-        assertThat(worker.received()).endsWith(JOB);
-        assertThat(records()).hasSize(before);
     }
 
     @Test
-    void aReplicaOfRedisGetsOnlyThePop() {
-        log.features().lowest(new LogFeatures.Reader(FeatureLevel.REDIS, "redis"));
-        long before = log.offset();
+    void withoutRoomOnTheHeapAClientWaitsForItsReceiptsAndLongElementsAreOffHeap() {
+        fillHeapWhile(() -> loop.keyspace.deliveries().shareBytes() > 0);
+        int before = records().size();
+        send("LPOP large;LPOP list");
+        assertThat(records()).hasSize(before + 1).last().matches(each -> each.elements().encoded().isNative());
+        confirm();
+        assertThat(worker.received()).startsWith("$50000").doesNotContain(JOB);
+        statesLater();
+        confirm();
+        assertThat(worker.received()).isEqualTo(JOB);
+    }
+
+    @Test
+    void aPopBeyondTheLimitIsRefused() {
+        fillHeapWhile(() -> !loop.keyspace.deliveries().isFull());
+        String replies = send("BRPOP list 0;LLEN list");
+        confirm();
+        assertThat(replies + worker.received()).startsWith("-OOM delivery records may take ").endsWith(":2\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withOnlyAReplicaOfRedisTheRecordIsLoggedIfThereIsAFile(boolean file) {
+        log.features().highest(FeatureLevel.REDIS);
+        log.recorded(file);
         send("LPOP list");
-        assertThat(log.offset() - before).isEqualTo("*2\r\n$4\r\nLPOP\r\n$4\r\nlist\r\n".length());
-        assertThat(records()).singleElement().returns(false, Delivery::isLogged);
+        assertThat(records()).singleElement().returns(file, Delivery::isLogged);
     }
 
     @Test

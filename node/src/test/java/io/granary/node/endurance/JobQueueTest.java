@@ -33,7 +33,7 @@ class JobQueueTest {
     private JobQueue queue;
 
     private void start() {
-        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb");
+        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--repl-backlog-size", "1mb", "--io-threads", "3");
         cluster.nodes().forEach(this::openPorts);
     }
 

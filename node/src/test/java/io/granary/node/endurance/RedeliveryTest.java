@@ -7,9 +7,12 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.JvmNode;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,6 +136,55 @@ class RedeliveryTest {
         cluster.startAllBut(List.of());
         cluster.awaitCountedReplicas();
         assertThat(cluster.owner().ask("INFO", "persistence")).contains("rdb_last_load_keys_loaded:1");
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void aRewriteWithoutTheRdbPreambleKeepsTheRecords() {
+        assertThat(primary.ask("CONFIG", "SET", "aof-use-rdb-preamble", "no")).isEqualTo("OK");
+        List<Connection> operators = cluster.nodes().stream().map(node -> worker(node.port())).toList();
+        popWithoutReplies("LPOP {b}list");
+        operators.forEach(each -> each.request("BGREWRITEAOF"));
+        Pause.ms(SETTLE_MS);
+        losePower(cluster.nodes());
+        cluster.startAllBut(List.of());
+        cluster.awaitCountedReplicas();
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void largePopsSurviveARewriteAndAPowerCut() {
+        String large = "x".repeat(2 << 20);
+        List<String> members = IntStream.range(0, 3000).mapToObj(Integer::toString).toList();
+        Connection producer = worker(primary.port());
+        producer.cli("RPUSH", "{b}large", large, "small");
+        producer.cli(Stream.concat(Stream.of("RPUSH", "{b}many"), members.stream()).toArray(String[]::new));
+        producer.cli(Stream.concat(Stream.of("ZADD", "{b}set"), members.stream().flatMap(each -> Stream.of(each, each)))
+                .toArray(String[]::new));
+        List<Connection> operators = cluster.nodes().stream().map(node -> worker(node.port())).toList();
+        popWithoutReplies("LPOP {b}large 2", "RPOP {b}many 2999", "ZPOPMIN {b}set 3000");
+        operators.forEach(each -> each.request("BGREWRITEAOF"));
+        Pause.ms(SETTLE_MS);
+        losePower(cluster.nodes());
+        cluster.startAllBut(List.of());
+        cluster.awaitCountedReplicas();
+        Pause.ms(SETTLE_MS);
+
+        assertThat(atOwner("LRANGE {b}large 0 -1").equals(large + " small")).as("the large element is back").isTrue();
+        assertThat(atOwner("LRANGE {b}many 0 -1").strip().split(" +", -1)).containsExactlyElementsOf(members);
+        assertThat(atOwner("ZRANGE {b}set 0 -1").strip().split(" +", -1)).containsExactlyElementsOf(members);
+    }
+
+    @Simulated
+    void anElementReturnsWhenTheFullDisksHaveSpaceAgain() {
+        Connection impatient = worker(primary.port());
+        cluster.nodes().forEach(node -> node.disk().full(true));
+        impatient.request("LPOP", "{b}list");
+        Pause.ms(POP_MS);
+        impatient.close();
+        Pause.ms(3 * SETTLE_MS);
+        cluster.nodes().forEach(node -> node.disk().full(false));
+        cluster.awaitCountedReplicas();
         assertThat(settledList()).isEqualTo("a b c d");
     }
 
@@ -293,6 +345,21 @@ class RedeliveryTest {
     }
 
     @Simulated
+    void theRequestOfAnotherThreadIsNoReceipt() {
+        JvmNode forwarder = replicas.getFirst();
+        int direct = openPort(primary);
+        Connection shared = worker(openPort(forwarder));
+        assertThat(shared.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
+        forwarder.host().cutTowards(Simulation.outside());
+        shared.request("RPOP", "jobs");
+        Pause.ms(POP_MS);
+        shared.request("PING");
+        Pause.ms(POP_MS);
+        DurableCluster.fail(List.of(forwarder), true);
+        assertThat(worker(direct).timeoutMs(10 * SETTLE_MS).cli("BRPOP", "jobs", "20")).contains("mail");
+    }
+
+    @Simulated
     void aMonitorAtAReplicaSeesNoRecord() {
         Connection monitor = worker(replicas.getFirst().port());
         assertThat(monitor.cli("MONITOR")).isEqualTo("OK");
@@ -306,8 +373,97 @@ class RedeliveryTest {
         assertThat(seen).contains("LPOP").doesNotContain("LPUSHX");
     }
 
+    /** Returns the target. */
+    private JvmNode openSlot() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        String slot = Integer.toString(DurableCluster.SLOT);
+        assertThat(target.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", primary.id().hex())).isEqualTo("OK");
+        assertThat(primary.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id().hex())).isEqualTo("OK");
+        return target;
+    }
+
     @Simulated
-    void aRecordEndsWithAWarningIfItsSlotHasMovedKeyByKey() {
+    void anEmptiedQueueMovesKeyByKeyWithItsUndeliveredElements() {
+        JvmNode target = openSlot();
+        Connection operator = worker(primary.port());
+        String slot = Integer.toString(DurableCluster.SLOT);
+        popWithoutReplies("LPOP {b}list 4");
+        operator.request("CLUSTER", "COUNTKEYSINSLOT", slot).request("CLUSTER", "GETKEYSINSLOT", slot, "10")
+                .request("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "{b}list", "0", "5000");
+        Pause.ms(SETTLE_MS);
+        primary.host().healTowards(Simulation.outside());
+
+        assertThat(List.of(operator.reply(), operator.reply(), operator.reply())).containsExactly("(integer) 1", "1) \"{b}list\"", "OK");
+        assertThat(operator.cli("CLUSTER", "COUNTKEYSINSLOT", slot)).isEqualTo("(integer) 0");
+        assertThat(target.ask("CLUSTER", "SETSLOT", slot, "NODE", target.id().hex())).isEqualTo("OK");
+        assertThat(cli(target.port(), "LRANGE {b}list 0 -1")).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void aBlockedWorkerTakesNoElementThatIsOnItsWayToTheTarget() {
+        JvmNode target = openSlot();
+        Connection operator = worker(primary.port());
+        Connection blocked = worker(primary.port());
+        Connection moving = worker(primary.port());
+        Connection neighbor = worker(primary.port());
+        popWithoutReplies("LPOP {b}list 4");
+        blocked.request("BLPOP", "{b}list", "0");
+        moving.request("BRPOPLPUSH", "{b}list", "{b}list", "0");
+        Pause.ms(POP_MS);
+        target.disk().syncMs(SLOW_SYNC_MS);
+        operator.request("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "{b}list", "0", "5000");
+        Pause.ms(SLOW_SYNC_MS);
+        target.disk().syncMs(0);
+        // its slot has the same lock
+        neighbor.request("SET", "{" + new SlotTags().of(DurableCluster.SLOT ^ (Slot.COUNT / 2)) + "}", "1");
+        Pause.ms(SETTLE_MS);
+        primary.host().healTowards(Simulation.outside());
+
+        assertThat(operator.reply() + neighbor.reply()).isEqualTo("OKOK");
+        assertThat(blocked.isSilent(POP_MS) && moving.isSilent(POP_MS)).as("the workers still wait").isTrue();
+    }
+
+    @Simulated
+    void aSlotStaysWhileItsElementsCannotReturn() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        Connection operator = worker(primary.port());
+        String slot = Integer.toString(DurableCluster.SLOT);
+        popWithoutReplies("LPOP {b}list");
+        operator.request("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id().hex())
+                .request("CONFIG", "SET", "min-replicas-to-write", "3");
+        Pause.ms(SETTLE_MS);
+        assertThat(target.view().isMine(DurableCluster.SLOT)).as("the target has the slot").isFalse();
+        operator.request("CONFIG", "SET", "min-replicas-to-write", "0");
+        cluster.await(target + " has the slot", () -> target.view().isMine(DurableCluster.SLOT));
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void anEmptiedQueueStaysAtTheSourceUntilItsRepliesHaveArrived() {
+        openSlot();
+        Connection producer = worker(primary.port());
+        popWithoutReplies("LPOP {b}list 4");
+        producer.request("LLEN", "{b}list");
+        Pause.ms(POP_MS);
+        primary.host().healTowards(Simulation.outside());
+        assertThat(producer.reply()).isEqualTo("(integer) 0");
+        Pause.ms(SETTLE_MS);
+        assertThat(producer.cli("LLEN", "{b}list")).contains("ASK");
+    }
+
+    @Simulated
+    void theSuccessorOfASourceReturnsElementsIntoAnEmptiedQueue() {
+        openSlot();
+        popWithoutReplies("LPOP {b}list 4");
+        losePower(List.of(primary));
+        awaitSuccessor();
+        assertThat(settledList()).isEqualTo("a b c d");
+    }
+
+    @Simulated
+    void aRecordEndsWithAWarningIfAnOperatorGivesItsSlotAwayTooEarly() {
         JvmNode target = cluster.newMember("P2");
         cluster.awaitCountedReplicas();
         Connection operator = worker(primary.port());
@@ -397,6 +553,41 @@ class RedeliveryTest {
         assertThat(worker.timeoutMs(2 * SETTLE_MS).reply()).contains("b");
         awaitSuccessor();
         assertThat(settledList()).isEqualTo("c d");
+    }
+
+    /** The successor has seen no pop when it asks for the votes, so the lease of the primary ends before the reply is confirmed. */
+    @Simulated
+    void aPlannedFailoverRepeatsNoPopThatMissesTheLease() {
+        Connection worker = worker(primary.port());
+        Connection operator = worker(replicas.getFirst().port());
+        assertThat(primary.ask("CONFIG", "SET", "cluster-node-timeout", "15000")).isEqualTo("OK");
+        replicas.forEach(each -> each.host().delayMs(20));
+        assertThat(worker.cli("SET", "{b}lease", "held")).isEqualTo("OK");
+        primary.disk().syncMs(SLOW_SYNC_MS);
+        operator.request("CLUSTER", "FAILOVER");
+        Pause.ms(10);
+        worker.request("LPOP", "{b}list");
+        Pause.ms(POP_MS);
+        primary.disk().syncMs(0);
+        String reply = worker.timeoutMs(4 * SETTLE_MS).reply();
+        awaitSuccessor();
+        assertThat(reply).doesNotContain("MOVED");
+        assertThat(settledList()).as("after the reply " + reply).isEqualTo(reply.equals("\"a\"") ? "b c d" : "a b c d");
+    }
+
+    @Simulated
+    void aSlotMigrationRepeatsNoPopThatItCannotWaitFor() {
+        JvmNode target = cluster.newMember("P2");
+        cluster.awaitCountedReplicas();
+        assertThat(primary.ask("CONFIG", "SET", "cluster-node-timeout", "15000")).isEqualTo("OK");
+        Connection worker = worker(primary.port());
+        primary.disk().syncMs(2 * SETTLE_MS);
+        assertThat(worker.request("LPOP", "{b}list").isSilent(POP_MS)).isTrue();
+        primary.disk().syncMs(0);
+        assertThat(cluster.beginsMoveTo(target)).isTrue();
+        String reply = worker.timeoutMs(4 * SETTLE_MS).reply();
+        Pause.ms(SETTLE_MS);
+        assertThat(settledList()).as("after the reply " + reply).isEqualTo(reply.equals("\"a\"") ? "b c d" : "a b c d");
     }
 
     private static int openPort(JvmNode node) {

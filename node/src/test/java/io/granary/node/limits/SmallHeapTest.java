@@ -44,16 +44,23 @@ final class SmallHeapTest {
 
     private static final String REPLY_OF_NODE = "per-shard search reply";
     private static final String AWAITED = "keys of blocked clients and tracking prefixes";
+    private static final String POPS = "records of pops whose replies are in flight";
+    /** With the key and element of {@link #popInTransaction}. */
+    private static final int POP_BYTES = 512;
     private static final String EVERYTHING = "everything together";
 
     private SmallHeapNode node;
     private SmallHeapNode cluster;
+    /** Only a node with a file or a replica keeps records of pops. */
+    private SmallHeapNode durable;
     private long heapBytes;
 
     @BeforeAll
-    void start(@TempDir Path folder, @TempDir Path ofCluster) throws IOException {
+    void start(@TempDir Path folder, @TempDir Path ofCluster, @TempDir Path ofDurable) throws IOException {
         node = new SmallHeapNode(folder, "--enable-debug-command", "local");
         cluster = new SmallHeapNode(ofCluster, "--cluster-enabled", "yes");
+        durable = new SmallHeapNode(ofDurable, "--appendonly", "yes");
+        durable.awaitStart();
         node.awaitStart();
         cluster.awaitStart();
         try (Connection client = cluster.connect()) {
@@ -70,16 +77,25 @@ final class SmallHeapTest {
     void stop() {
         node.close();
         cluster.close();
+        durable.close();
     }
 
     @TestFactory
     Stream<DynamicTest> eachLimitIsAsTheManualSays() {
         return LimitsPage.rows().stream().filter(Row::ofHeap).map(row -> DynamicTest.dynamicTest(row.limit(),
                 () -> row.check(heapBytes, slack(row), size -> {
-                    try (Connection client = (row.limit().equals(REPLY_OF_NODE) ? cluster : node).connect()) {
+                    try (Connection client = nodeFor(row).connect()) {
                         return refusal(client, row.limit(), size);
                     }
                 })));
+    }
+
+    private SmallHeapNode nodeFor(Row row) {
+        return switch (row.limit()) {
+            case REPLY_OF_NODE -> cluster;
+            case POPS -> durable;
+            default -> node;
+        };
     }
 
     @Test
@@ -124,6 +140,7 @@ final class SmallHeapTest {
         return switch (row.limit()) {
             case "watched keys" -> 1;
             case AWAITED -> 128;
+            case POPS -> POP_BYTES;
             case REPLY_OF_NODE -> 4 * KB;
             case "rows and groups of running searches" -> 10 * MB;
             case "Lua memory of running scripts and functions", EVERYTHING -> 35 * MB;
@@ -150,11 +167,37 @@ final class SmallHeapTest {
             case "values that a JSON path with `..`, `*` or a filter visits" ->
                     error(client, "JSON.SET", "json", "$", each(size - 1, _ -> "true").collect(joining(",", "[", "]")))
                             + error(client, "JSON.GET", "json", "$[*]");
+            case POPS -> popInTransaction(client, Math.ceilDiv(size, POP_BYTES));
             case "arguments per request" -> announceKeys(client, size);
             case AWAITED -> error(client, words("BLPOP", Stream.concat(each(Math.ceilDiv(size, 128), i -> "k" + i), Stream.of("0.001"))));
             case EVERYTHING -> error(client, words("BLPOP", Stream.concat(names(size, 0), Stream.of("0.001"))));
             default -> throw new AssertionError("no test tries the limit of " + limit);
         };
+    }
+
+    private static String popInTransaction(Connection client, long count) {
+        reply(client, words("RPUSH queue", each(count, _ -> text(234))));
+        reply(client, "MULTI");
+        assertThat(firstError(client, (int) count, _ -> words("LPOP queue"))).isEmpty();
+        Frame last = reply(client, "EXEC").items().getLast();
+        // the next pop ends the records
+        reply(client, "RPUSH", "queue", "last");
+        await().pollInSameThread().until(() -> error(client, "LPOP", "queue").isEmpty());
+        reply(client, "DEL", "queue");
+        return last instanceof Frame.ErrorFrame error ? error.message() : "";
+    }
+
+    @Test
+    void aPopThatIsLargerThanTheHeapReturnsIfItsClientLeaves() {
+        try (Connection client = durable.connect()) {
+            assertThat(firstError(client, 8, _ -> words("RPUSH large", text(heapBytes / 8)))).isEmpty();
+            try (Connection worker = durable.connect()) {
+                worker.request("LPOP", "large", "8");
+                await().pollInSameThread().until(() -> reply(client, "LLEN", "large").text().equals("0"));
+            }
+            await().pollInSameThread().until(() -> reply(client, "LLEN", "large").text().equals("8"));
+            assertThat(reply(client, "DEL", "large").text()).isEqualTo("1");
+        }
     }
 
     /** Gives back what the client has taken. */

@@ -5,6 +5,7 @@ import io.granary.persistence.SnapshotWriter;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.SavedDeliveries;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
@@ -132,10 +133,18 @@ public final class RdbWriter implements SnapshotWriter {
             text(CompressionField.NAME);
             string(CompressionField.bytes(state), out);
         }
-        for (byte[] delivery : origin.deliveries()) {
+        for (SavedDeliveries.Entry delivery : origin.deliveries()) {
             out.unsignedByte(RdbFormat.AUX);
             text(RdbOrigin.DELIVERY);
-            string(delivery, out);
+            string(delivery.head(), out);
+            out.unsignedByte(RdbFormat.AUX);
+            text(RdbOrigin.POPPED);
+            MemorySegment elements = delivery.elements().encoded();
+            if (elements.isNative()) {
+                out.string(elements, 0, elements.byteSize());
+            } else {
+                string(elements.toArray(ValueLayout.JAVA_BYTE), out);
+            }
         }
     }
 

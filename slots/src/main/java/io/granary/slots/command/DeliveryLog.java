@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.SlotTags;
 import io.granary.slots.keyspace.Deliveries;
 import io.granary.slots.keyspace.Delivery;
+import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.PoppedElements;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
@@ -18,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  * The beginning and the end of {@link Delivery delivery records} in the replication log:
  *
  * <pre>
- * LPUSHX __granary:delivery:{tag} ended-ids [id elements]
+ * LPUSHX __granary:delivery:{tag} ended-ids [id]
  * </pre>
  *
- * An ID has eight bytes. The key lies in the slot of the queue, and never exists. So the request has no effect at a server that does not
- * know these records, and Redis and earlier releases can still load an append-only file.
+ * An ID has eight bytes. The last one announces the record of the pop that follows in the same unit, from which the reader takes the
+ * elements. The key lies in the slot of the queue, and never exists. So the request has no effect at a server that does not know these
+ * records, and Redis and earlier releases can still load an append-only file.
  */
 public final class DeliveryLog {
 
     private static final int ENDED = 2;
     private static final int ID = 3;
-    private static final int ELEMENTS = 4;
     private static final ValueLayout.OfLong ID_LAYOUT = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
     private static final class Tags {
@@ -39,8 +40,14 @@ public final class DeliveryLog {
 
     /** Begins to copy what a pop removes from the key of a record. Returns null if the pop gets no delivery record. */
     public static PoppedElements.@Nullable Builder beginPop(SlotCall call, PoppedElements.Origin origin, long record) {
-        return call.recordsPops()
-                ? new PoppedElements.Builder(origin, call.store(), record, call.keyspace().deliveries().roomBytes()) : null;
+        Deliveries all = call.keyspace().deliveries();
+        if (call.settings().streamed() ? !all.isAnnounced(call.store().slot()) : !call.recordsPops()) {
+            return null;
+        }
+        if (all.isFull() && !call.settings().streamed()) {
+            throw new CommandException(HeapLimit.DELIVERIES.refusal());
+        }
+        return PoppedElements.Builder.of(origin, call.store(), record, all.encodedHeapBytesMax());
     }
 
     /**
@@ -48,18 +55,19 @@ public final class DeliveryLog {
      * replica never has two records of a worker that waits for each reply.
      */
     public static void endPop(SlotCall call, PoppedElements.@Nullable Builder popped) {
-        PoppedElements elements = popped == null ? null : popped.build();
-        if (elements == null) {
+        if (popped == null) {
             return;
         }
         Deliveries all = call.keyspace().deliveries();
         SlotStore store = call.store();
-        Delivery record = all.begin(call.random().nextLong(), store, elements, call.logsDeliveries());
+        if (call.settings().streamed()) {
+            all.copyAnnounced(store, popped.build());
+            return;
+        }
+        Delivery record = all.begin(call.random().nextLong(), store, popped.build(), call.logsDeliveries());
         List<Delivery> ended = all.takeDelivered(store.slot());
         if (record.isLogged()) {
-            Effects request = request(call.effects(), call.database(), store.slot(), ELEMENTS + 1, loggedIds(ended));
-            add(request, ids(List.of(record)));
-            add(request, elements.encoded());
+            add(request(call.effects(), call.database(), store.slot(), ID + 1, loggedIds(ended)), ids(List.of(record)));
         } else {
             end(call.effects(), call.database(), store.slot(), ended);
         }
@@ -138,12 +146,8 @@ public final class DeliveryLog {
         for (long at = 0; at + Long.BYTES <= request.length(ENDED); at += Long.BYTES) {
             all.remove(slot, request.bytes().get(ID_LAYOUT, request.offset(ENDED) + at));
         }
-        if (call.argc() == ELEMENTS + 1 && request.length(ID) == Long.BYTES && request.length(ELEMENTS) <= Deliveries.COPIED_BYTES_MAX) {
-            PoppedElements elements = PoppedElements.decode(
-                    request.bytes().asSlice(request.offset(ELEMENTS), request.length(ELEMENTS)).toArray(ValueLayout.JAVA_BYTE));
-            if (elements != null && all.slotOf(call.database(), elements) == slot) {
-                all.copy(request.bytes().get(ID_LAYOUT, request.offset(ID)), call.store(), elements);
-            }
+        if (call.argc() == ID + 1 && request.length(ID) == Long.BYTES) {
+            all.announce(slot, request.bytes().get(ID_LAYOUT, request.offset(ID)));
         }
     }
 }

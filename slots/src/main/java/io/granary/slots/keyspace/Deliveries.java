@@ -3,14 +3,15 @@ package io.granary.slots.keyspace;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.Delivery.State;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,11 +27,14 @@ import org.jspecify.annotations.Nullable;
 public final class Deliveries {
 
     /** What a record takes beside its elements. */
-    private static final int RECORD_BYTES = 192;
+    private static final int RECORD_BYTES = 256;
+    /** Elements up to this length are always on the heap, because off-heap memory needs objects of the same size. */
+    private static final int SHORT_BYTES = 256;
+    private static final int LONG_BYTES = 1 << 20;
+    /** The sessions slow down within this part of the limit. The rest is for transactions, and for many clients with one pop each. */
+    private static final long SHARED_BYTES = HeapLimit.DELIVERIES.bytes() / 2;
     /** A replica may have a smaller heap than its primary. */
-    public static final long COPIED_BYTES_MAX = 2 * HeapLimit.DELIVERIES.bytes();
-    /** In an RDB file, the number of the database and the ID precede the elements. */
-    private static final int SAVED_HEAD_BYTES = Integer.BYTES + Long.BYTES;
+    static final long COPIED_BYTES_MAX = 2 * HeapLimit.DELIVERIES.bytes();
 
     private final Keyspace keyspace;
     private final Map<Integer, OfSlot> slots = new ConcurrentHashMap<>();
@@ -44,6 +48,8 @@ public final class Deliveries {
         private final Map<Long, Delivery> records = new LinkedHashMap<>();
         private final Queue<Delivery> delivered = new ConcurrentLinkedQueue<>();
         private boolean popped;
+        /** The ID that the log has announced for the record of the next pop; null if there is none. */
+        private @Nullable Long announced;
         /** False if no record is undelivered. */
         private volatile boolean anyUndelivered;
         /** The records that are not cancelled, by the names of their queues. Only a deletion builds this index. */
@@ -51,6 +57,10 @@ public final class Deliveries {
 
         private OfSlot(Integer slot) {
             this.slot = slot;
+        }
+
+        long shareBytes() {
+            return Deliveries.this.shareBytes();
         }
 
         /** From any thread. */
@@ -107,9 +117,27 @@ public final class Deliveries {
         return !slots.isEmpty();
     }
 
-    /** How many bytes the elements of a further pop may have. Needs no lock. */
-    public long roomBytes() {
-        return HeapLimit.DELIVERIES.bytes() - bytes.get() - RECORD_BYTES;
+    /** Whether a further pop has to be refused. Needs no lock. */
+    public boolean isFull() {
+        return bytes.get() >= HeapLimit.DELIVERIES.bytes();
+    }
+
+    /** The heap that the records of one client may take. No client gets more than remains for the others. Needs no lock. */
+    public long shareBytes() {
+        return SHARED_BYTES - bytes.get();
+    }
+
+    /** The elements of a further pop are stored off-heap if they are longer than this. Needs no lock. */
+    public long encodedHeapBytesMax() {
+        return encodedHeapBytesMax(bytes.get());
+    }
+
+    static long encodedHeapBytesMax(long takenBytes) {
+        return Math.clamp((SHARED_BYTES - takenBytes) / 2, SHORT_BYTES, LONG_BYTES);
+    }
+
+    static long heapBytesOf(PoppedElements elements) {
+        return RECORD_BYTES + elements.heapBytes();
     }
 
     /** Adds the record of a pop that has run here. */
@@ -130,24 +158,41 @@ public final class Deliveries {
     private Delivery add(OfSlot all, Delivery record) {
         all.records.put(record.id(), record);
         all.index(record);
-        bytes.addAndGet(bytesOf(record));
+        bytes.addAndGet(record.heapBytes());
         return record;
     }
 
-    private static long bytesOf(Delivery record) {
-        return (long) RECORD_BYTES + record.elements().encoded().length;
+    /** Notes that the next pop of the slot from a primary or a file has a record. */
+    public void announce(int slot, long id) {
+        of(slot).announced = id;
+    }
+
+    public boolean isAnnounced(int slot) {
+        OfSlot all = slots.get(slot);
+        return all != null && all.announced != null;
+    }
+
+    /** Adds the record that was announced. */
+    public void copyAnnounced(SlotStore store, PoppedElements elements) {
+        OfSlot all = of(store.slot());
+        long id = Objects.requireNonNull(all.announced);
+        all.announced = null;
+        copy(id, store, elements);
     }
 
     /** Adds a record from a primary or a file. A record that this node has already keeps its state. */
-    public void copy(long id, SlotStore store, PoppedElements elements) {
+    private void copy(long id, SlotStore store, PoppedElements elements) {
         OfSlot all = of(store.slot());
         Delivery known = all.records.get(id);
+        if (known == null && bytes.get() < COPIED_BYTES_MAX) {
+            add(all, new Delivery(all, id, store, elements, State.UNDELIVERED, true));
+            retryLater(all.slot);
+            return;
+        }
+        elements.release();
         if (known != null) {
             known.moveTo(store);
             all.index(known);
-        } else if (bytes.get() + elements.encoded().length <= COPIED_BYTES_MAX) {
-            add(all, new Delivery(all, id, store, elements, State.UNDELIVERED, true));
-            retryLater(all.slot);
         }
     }
 
@@ -157,9 +202,32 @@ public final class Deliveries {
         Delivery removed = all.records.remove(id);
         if (removed != null) {
             all.unindex(removed);
-            bytes.addAndGet(-bytesOf(removed));
+            bytes.addAndGet(-removed.heapBytes());
+            removed.elements().release();
         }
         return removed != null;
+    }
+
+    private Set<Delivery> ofName(int slot, ByteBuffer name) {
+        OfSlot all = slots.get(slot);
+        return all == null || all.records.isEmpty() ? Set.of() : all.byKey().getOrDefault(name, Set.of());
+    }
+
+    /** Whether elements may return to a key. While its slot migrates, such a key belongs to this node even if it does not exist. */
+    public boolean isOpen(SlotStore store, MemorySegment key) {
+        return !isEmpty()
+                && ofName(store.slot(), key.asByteBuffer()).stream().anyMatch(each -> each.store() == store && !each.isObsolete());
+    }
+
+    /** The names of the {@linkplain #isOpen open} queues of a slot that exist in none of these stores. */
+    public List<byte[]> emptiedQueues(int slot, List<SlotStore> stores) {
+        return select(slot, each -> stores.contains(each.store()) && !each.isObsolete()).stream()
+                .map(each -> ByteBuffer.wrap(each.elements().key())).distinct().map(Deliveries::nameOf)
+                .filter(key -> stores.stream().allMatch(store -> store.find(key) == SlotStore.NONE)).toList();
+    }
+
+    private static byte[] nameOf(ByteBuffer key) {
+        return MemorySegment.ofBuffer(key).toArray(ValueLayout.JAVA_BYTE);
     }
 
     /**
@@ -167,9 +235,8 @@ public final class Deliveries {
      * sessions have ended them, because these keep them on the heap.
      */
     public List<Delivery> cancel(SlotStore store, MemorySegment key, long offset, int length) {
-        OfSlot all = slots.get(store.slot());
-        Set<Delivery> ofKey = all == null || all.records.isEmpty() ? null : all.byKey().get(key.asSlice(offset, length).asByteBuffer());
-        if (all == null || ofKey == null) {
+        Set<Delivery> ofKey = ofName(store.slot(), key.asSlice(offset, length).asByteBuffer());
+        if (ofKey.isEmpty()) {
             return List.of();
         }
         List<Delivery> logged = new ArrayList<>();
@@ -179,7 +246,7 @@ public final class Deliveries {
                     logged.add(each);
                 }
                 each.cancel();
-                all.unindex(each);
+                of(store.slot()).unindex(each);
             }
         }
         return List.copyOf(logged);
@@ -250,25 +317,23 @@ public final class Deliveries {
 
     // ---- RDB files; all locks are held ----
 
-    /** The records that a snapshot has to contain. The log that follows the snapshot has their ends. */
-    public List<byte[]> save() {
-        List<byte[]> saved = new ArrayList<>();
+    /** Adds the records that a snapshot has to contain. The log that follows the snapshot has their ends. */
+    public void save(SavedDeliveries saved) {
         for (int slot : isEmpty() ? List.<Integer>of() : slots()) {
             for (Delivery each : select(slot, it -> it.isLogged() && it.state() != State.DELIVERED && !it.isObsolete())) {
-                byte[] elements = each.elements().encoded();
-                saved.add(ByteBuffer.allocate(SAVED_HEAD_BYTES + elements.length)
-                        .putInt(keyspace.numbers().inFile(each.store().database())).putLong(each.id()).put(elements).array());
+                saved.add(keyspace.numbers().inFile(each.store().database()), each);
             }
         }
-        return saved;
     }
 
-    /** Takes the records of a snapshot that has replaced the data. It ignores malformed ones. */
-    public void load(List<byte[]> saved) {
-        for (byte[] each : saved) {
-            if (each.length > SAVED_HEAD_BYTES) {
-                ByteBuffer head = ByteBuffer.wrap(each);
-                load(head.getInt(), head.getLong(), Arrays.copyOfRange(each, SAVED_HEAD_BYTES, each.length));
+    /** Takes the records of a snapshot that has replaced the data. */
+    public void load(SavedDeliveries saved) {
+        DatabaseNumbers numbers = keyspace.numbers();
+        for (SavedDeliveries.Entry each : saved.entries()) {
+            if (each.database() >= 0 && numbers.hasInFile(each.database())) {
+                int database = numbers.fromFile(each.database());
+                int slot = numbers.areDistributed(database) ? Slot.of(each.elements().key()) : numbers.homeSlot(database);
+                copy(each.id(), keyspace.store(database, slot), each.elements().retain());
             }
         }
         for (int slot : slots()) {
@@ -276,18 +341,10 @@ public final class Deliveries {
         }
     }
 
-    private void load(int number, long id, byte[] encoded) {
-        DatabaseNumbers numbers = keyspace.numbers();
-        PoppedElements elements = PoppedElements.decode(encoded);
-        if (elements != null && number >= 0 && numbers.hasInFile(number)) {
-            int database = numbers.fromFile(number);
-            copy(id, keyspace.store(database, slotOf(database, elements)), elements);
+    /** Frees the off-heap memory of the remaining records. */
+    void close() {
+        for (int slot : slots()) {
+            select(slot, _ -> true).forEach(each -> remove(slot, each.id()));
         }
-    }
-
-    /** The slot of the queue. */
-    public int slotOf(int database, PoppedElements elements) {
-        byte[] key = elements.key();
-        return keyspace.numbers().areDistributed(database) ? Slot.of(key) : keyspace.numbers().homeSlot(database);
     }
 }

@@ -1,5 +1,7 @@
 package io.granary.slots.keyspace;
 
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
+
 /**
  * The record of a pop whose reply may not have reached its client. It keeps the elements, so that they can return to their queue. Any
  * thread may report the outcome. The lock of the slot guards all else.
@@ -14,6 +16,9 @@ public final class Delivery {
         /** No session of this node will deliver the reply. The records from a primary or a file begin in this state. */
         UNDELIVERED
     }
+
+    private static final long REVOKED = -1;
+    private static final AtomicLongFieldUpdater<Delivery> SENT_MS = AtomicLongFieldUpdater.newUpdater(Delivery.class, "sentMs");
 
     private final Deliveries.OfSlot owner;
     private final long id;
@@ -61,8 +66,19 @@ public final class Delivery {
         return cancelled || store.flushes() != flushes;
     }
 
+    /** Valid until the record is removed. */
     public PoppedElements elements() {
         return elements;
+    }
+
+    /** What the record takes of the Java heap. From any thread. */
+    public long heapBytes() {
+        return Deliveries.heapBytesOf(elements);
+    }
+
+    /** See {@link Deliveries#shareBytes}. From any thread. */
+    public long shareBytes() {
+        return owner.shareBytes();
     }
 
     /** Whether the replication log has the record, and therefore needs its end. */
@@ -70,13 +86,21 @@ public final class Delivery {
         return logged && !cancelled;
     }
 
-    /** The Unix time at which the reply was passed to the connection; 0 while it is withheld. */
+    /** The Unix time at which the reply has left; 0 while it is withheld. */
     public long sentMs() {
         return sentMs;
     }
 
-    public void sent(long nowMs) {
-        sentMs = nowMs;
+    /** Notes that the reply leaves now. Returns false if it must not, because it was {@linkplain #revoke revoked}. */
+    public boolean send(long nowMs) {
+        return SENT_MS.compareAndSet(this, 0, Math.max(1, nowMs));
+    }
+
+    /** Lets the elements return, unless the reply has left. */
+    public void revoke() {
+        if (SENT_MS.compareAndSet(this, 0, REVOKED)) {
+            end(false);
+        }
     }
 
     public State state() {

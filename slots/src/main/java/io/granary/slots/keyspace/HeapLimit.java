@@ -7,7 +7,7 @@ public enum HeapLimit {
     WATCHED_KEYS("watched keys", 8),
     AWAITED_NAMES("blocking keys and tracking prefixes", 4),
     FIELD_SETS("prepared fields", 16),
-    DELIVERIES("delivery records", 16),
+    DELIVERIES("delivery records", 8),
     SEARCHES("searches", 4),
     SCRIPT_TEXT("the text of a script", 128),
     SCRIPT_CALL("the arguments of redis.call", 2),

@@ -712,6 +712,7 @@ public final class Keyspace implements AutoCloseable {
     /** Frees the memory of all data. No thread may use the keyspace any more. */
     @Override
     public void close() {
+        deliveries.close();
         memory.close();
     }
 }

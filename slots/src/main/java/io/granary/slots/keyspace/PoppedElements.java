@@ -1,25 +1,36 @@
 package io.granary.slots.keyspace;
 
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one pop has removed from a list or a sorted set. The replication log and RDB files contain this encoding, with big-endian numbers:
+ * What one pop has removed from a list or a sorted set. RDB files contain this encoding, with big-endian numbers:
  *
  * <pre>
  * origin (1)  expiry of the key (8)  length (4) key  { length (4) element [score (8)] } ...
  * </pre>
+ *
+ * Large encodings are off-heap, so each user has to {@link #release} an instance.
  */
 public final class PoppedElements {
 
-    private static final int KEY_LENGTH_AT = 1 + Long.BYTES;
+    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
+    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final int EXPIRY_AT = 1;
+    private static final int KEY_LENGTH_AT = EXPIRY_AT + Long.BYTES;
     private static final int KEY_AT = KEY_LENGTH_AT + Integer.BYTES;
+
+    private static final int BATCH_ELEMENTS_MAX = 1024;
+    private static final int BATCH_BYTES = 1 << 20;
 
     /** Where the elements come from. Files contain the codes. */
     public enum Origin {
@@ -34,38 +45,75 @@ public final class PoppedElements {
         private static @Nullable Origin of(byte code) {
             return code == LEFT.code ? LEFT : code == RIGHT.code ? RIGHT : code == SORTED_SET.code ? SORTED_SET : null;
         }
+
+        private int scoreBytes() {
+            return this == SORTED_SET ? Double.BYTES : 0;
+        }
     }
 
     /** An element, and its score if it comes from a sorted set. */
-    public record Element(ByteBuffer bytes, double score) {}
+    public record Element(MemorySegment bytes, double score) {}
+
+    private record OffHeap(NativeBytes bytes, AtomicInteger users) {}
 
     private final Origin origin;
-    private final byte[] encoded;
+    private final MemorySegment encoded;
+    private final @Nullable OffHeap offHeap;
 
-    private PoppedElements(Origin origin, byte[] encoded) {
+    private PoppedElements(Origin origin, MemorySegment encoded, @Nullable NativeBytes owner) {
         this.origin = origin;
         this.encoded = encoded;
+        offHeap = owner == null ? null : new OffHeap(owner, new AtomicInteger(1));
     }
 
-    /** Takes over an encoding. Returns null if it is malformed. */
-    public static @Nullable PoppedElements decode(byte[] encoded) {
-        Origin origin = encoded.length > KEY_AT ? Origin.of(encoded[0]) : null;
+    /**
+     * Copies an encoding. Returns null if it is malformed.
+     *
+     * @param heapBytesMax a longer encoding is stored off-heap
+     */
+    static @Nullable PoppedElements decode(MemorySegment encoded, long heapBytesMax) {
+        Origin origin = encoded.byteSize() > KEY_AT ? Origin.of(encoded.get(BYTE, 0)) : null;
         if (origin == null) {
             return null;
         }
-        ByteBuffer in = ByteBuffer.wrap(encoded);
-        int strings = 0;
+        long strings = 0;
         long at = KEY_LENGTH_AT;
-        while (at + Integer.BYTES <= encoded.length) {
-            at += Integer.BYTES + Integer.toUnsignedLong(in.getInt((int) at));
-            at += strings++ > 0 && origin == Origin.SORTED_SET ? Double.BYTES : 0;
+        while (at + Integer.BYTES <= encoded.byteSize() && encoded.get(INT, at) >= 0) {
+            at += (long) Integer.BYTES + encoded.get(INT, at) + (strings++ > 0 ? origin.scoreBytes() : 0);
         }
-        return at == encoded.length && strings > 1 ? new PoppedElements(origin, encoded) : null;
+        if (at != encoded.byteSize() || strings < 2) {
+            return null;
+        }
+        try (Builder copy = new Builder(origin, heapBytesMax)) {
+            long offset = copy.extend(at);
+            MemorySegment.copy(encoded, 0, copy.out, offset, at);
+            return copy.build();
+        }
     }
 
-    /** The caller must not change the array. */
-    public byte[] encoded() {
+    /** The caller must not change the bytes. */
+    public MemorySegment encoded() {
         return encoded;
+    }
+
+    /** The bytes that the encoding takes on the Java heap. */
+    long heapBytes() {
+        return offHeap == null ? encoded.byteSize() : 0;
+    }
+
+    /** Adds a user. */
+    PoppedElements retain() {
+        if (offHeap != null) {
+            offHeap.users.incrementAndGet();
+        }
+        return this;
+    }
+
+    /** Removes a user. From any thread. */
+    void release() {
+        if (offHeap != null && offHeap.users.decrementAndGet() == 0) {
+            offHeap.bytes.close();
+        }
     }
 
     public Origin origin() {
@@ -74,83 +122,129 @@ public final class PoppedElements {
 
     /** The Unix time at which the key was to expire; negative for none. */
     public long expiryMs() {
-        return ByteBuffer.wrap(encoded).getLong(1);
-    }
-
-    private int keyLength() {
-        return ByteBuffer.wrap(encoded).getInt(KEY_LENGTH_AT);
+        return encoded.get(LONG, EXPIRY_AT);
     }
 
     public byte[] key() {
-        return Arrays.copyOfRange(encoded, KEY_AT, KEY_AT + keyLength());
+        return encoded.asSlice(KEY_AT, encoded.get(INT, KEY_LENGTH_AT)).toArray(BYTE);
     }
 
-    /** The elements in the order of their removal. */
-    public List<Element> list() {
+    /** Splits the elements into batches that each fit into a request, in the order of their removal. See {@link #elementsOf}. */
+    public List<MemorySegment> batches() {
+        List<MemorySegment> batches = new ArrayList<>();
+        long at = (long) KEY_AT + encoded.get(INT, KEY_LENGTH_AT);
+        while (at < encoded.byteSize()) {
+            long from = at;
+            for (int i = 0; i < BATCH_ELEMENTS_MAX && at - from < BATCH_BYTES && at < encoded.byteSize(); i++) {
+                at += (long) Integer.BYTES + encoded.get(INT, at) + origin.scoreBytes();
+            }
+            batches.add(encoded.asSlice(from, at - from));
+        }
+        return batches;
+    }
+
+    /** The elements of one of the {@link #batches}, in the order of their removal. */
+    public List<Element> elementsOf(MemorySegment batch) {
         List<Element> elements = new ArrayList<>();
-        ByteBuffer in = ByteBuffer.wrap(encoded).position(KEY_AT + keyLength());
-        while (in.hasRemaining()) {
-            int length = in.getInt();
-            ByteBuffer bytes = in.slice(in.position(), length);
-            in.position(in.position() + length);
-            elements.add(new Element(bytes, origin == Origin.SORTED_SET ? in.getDouble() : 0));
+        for (long at = 0; at < batch.byteSize(); at += origin.scoreBytes()) {
+            MemorySegment bytes = batch.asSlice(at + Integer.BYTES, batch.get(INT, at));
+            at += Integer.BYTES + bytes.byteSize();
+            elements.add(new Element(bytes, origin == Origin.SORTED_SET ? Double.longBitsToDouble(batch.get(LONG, at)) : 0));
         }
         return elements;
     }
 
-    /** Copies the elements of a pop before they are removed. It gives up at a limit. */
-    public static final class Builder {
+    /** Copies the elements of a pop before they are removed. */
+    public static final class Builder implements AutoCloseable {
 
-        private static final int FIRST_BYTES = 256;
-        private static final int SMALL_BYTES = 1 << 20;
+        private static final byte[] EMPTY = {};
+        private static final MemorySegment NOTHING = MemorySegment.ofArray(EMPTY);
+        /** Most pops take one element, for which the array then has its exact length. */
+        private static final int DOUBLED_FROM_ELEMENTS = 2;
 
         private final Origin origin;
-        private final long bytesMax;
-        private @Nullable ByteBuffer out;
+        private final long heapBytesMax;
+        private byte[] array = EMPTY;
+        private @Nullable NativeBytes offHeap;
+        private MemorySegment out = NOTHING;
+        private long length;
+        private long elements;
 
-        /** @param record of the list or sorted set */
-        public Builder(Origin origin, SlotStore store, long record, long bytesMax) {
+        private Builder(Origin origin, long heapBytesMax) {
             this.origin = origin;
-            this.bytesMax = Math.min(bytesMax, Integer.MAX_VALUE / 2);
-            out = ByteBuffer.allocate(FIRST_BYTES).put(origin.code).putLong(store.expiry(record));
-            append(store.memory(), store.keyOffset(record), store.keyLength(record));
+            this.heapBytesMax = heapBytesMax;
         }
 
+        /**
+         * @param record of the list or sorted set
+         * @param heapBytesMax a longer encoding is stored off-heap
+         */
+        public static Builder of(Origin origin, SlotStore store, long record, long heapBytesMax) {
+            Builder builder = new Builder(origin, heapBytesMax);
+            int keyLength = store.keyLength(record);
+            builder.extend((long) KEY_AT + keyLength);
+            builder.out.set(BYTE, 0, origin.code);
+            builder.out.set(LONG, EXPIRY_AT, store.expiry(record));
+            builder.put(KEY_LENGTH_AT, store.memory(), store.keyOffset(record), keyLength);
+            return builder;
+        }
+
+        /** Adds an element of a list. */
         public void add(PackedElement element) {
-            append(element.bytes(), element.offset(), element.length());
+            elements++;
+            long at = extend((long) Integer.BYTES + element.length() + origin.scoreBytes());
+            put(at, element.bytes(), element.offset(), element.length());
         }
 
+        /** Adds a member of a sorted set. */
         public void add(PackedElement member, double score) {
             add(member);
-            if (out != null) {
-                out.putDouble(score);
-            }
+            out.set(LONG, length - Double.BYTES, Double.doubleToRawLongBits(score));
         }
 
-        /** Leaves room for a score. */
-        private void append(MemorySegment source, long offset, int length) {
-            ByteBuffer buffer = out;
-            long needed = buffer == null ? Long.MAX_VALUE : (long) buffer.position() + Integer.BYTES + length + Double.BYTES;
-            if (buffer == null || needed > bytesMax || (needed > buffer.capacity() && !hasRoom(needed))) {
-                out = null;
+        private void put(long at, MemorySegment source, long offset, int count) {
+            out.set(INT, at, count);
+            MemorySegment.copy(source, offset, out, at + Integer.BYTES, count);
+        }
+
+        /** Lengthens the encoding, and returns its former end. */
+        private long extend(long bytes) {
+            long end = length;
+            length += bytes;
+            if (length > heapBytesMax) {
+                extendOffHeap(end);
+            } else if (length > array.length) {
+                array = Arrays.copyOf(array, (int) (elements < DOUBLED_FROM_ELEMENTS ? length : Math.min(2 * length, heapBytesMax)));
+                out = MemorySegment.ofArray(array);
+            }
+            return end;
+        }
+
+        private void extendOffHeap(long end) {
+            if (offHeap != null) {
+                out = offHeap.resize(length);
                 return;
             }
-            if (needed > buffer.capacity()) {
-                buffer = ByteBuffer.allocate((int) Math.max(needed, Math.min(2L * buffer.capacity(), bytesMax))).put(buffer.flip());
+            NativeBytes bytes = NativeBytes.shared();
+            offHeap = bytes;
+            out = bytes.resize(length);
+            MemorySegment.copy(array, 0, out, BYTE, 0, (int) end);
+        }
+
+        /** The result takes over the memory. */
+        public PoppedElements build() {
+            NativeBytes owner = offHeap;
+            offHeap = null;
+            return new PoppedElements(origin, owner != null ? out.asSlice(0, length)
+                    : length == array.length ? out : MemorySegment.ofArray(Arrays.copyOf(array, (int) length)), owner);
+        }
+
+        /** Frees the memory of a pop that has failed. */
+        @Override
+        public void close() {
+            if (offHeap != null) {
+                offHeap.close();
             }
-            buffer.putInt(length);
-            MemorySegment.copy(source, ValueLayout.JAVA_BYTE, offset, buffer.array(), buffer.position(), length);
-            out = buffer.position(buffer.position() + length);
-        }
-
-        /** Several event loops may copy large elements at once. The buffer may double, and the result is a further copy. */
-        private static boolean hasRoom(long bytes) {
-            return bytes <= SMALL_BYTES || JavaHeap.hasRoom(3 * bytes);
-        }
-
-        /** Returns null if the elements exceed the limit. */
-        public @Nullable PoppedElements build() {
-            return out == null ? null : new PoppedElements(origin, Arrays.copyOf(out.array(), out.position()));
         }
     }
 }

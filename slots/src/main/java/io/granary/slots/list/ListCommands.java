@@ -142,16 +142,17 @@ public final class ListCommands {
 
     /** Replies elements one by one, and removes them. The list must have this many. */
     static void popElements(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
-        PoppedElements.Builder popped = DeliveryLog.beginPop(call, end.origin, list.record());
-        ListCursor cursor = list.readFrom(end == ListEnd.LEFT ? 0 : list.size() - 1, end == ListEnd.RIGHT && count > 1);
-        for (long i = 0; i < count && cursor.next(); i++) {
-            cursor.element().reply(call.reply());
-            if (popped != null) {
-                popped.add(cursor.element());
+        try (PoppedElements.Builder popped = DeliveryLog.beginPop(call, end.origin, list.record())) {
+            ListCursor cursor = list.readFrom(end == ListEnd.LEFT ? 0 : list.size() - 1, end == ListEnd.RIGHT && count > 1);
+            for (long i = 0; i < count && cursor.next(); i++) {
+                cursor.element().reply(call.reply());
+                if (popped != null) {
+                    popped.add(cursor.element());
+                }
             }
+            removeAtEnd(call, keyArg, list, end, count);
+            DeliveryLog.endPop(call, popped);
         }
-        removeAtEnd(call, keyArg, list, end, count);
-        DeliveryLog.endPop(call, popped);
     }
 
     private static void removeAtEnd(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {

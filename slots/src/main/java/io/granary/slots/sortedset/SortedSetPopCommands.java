@@ -83,20 +83,21 @@ public final class SortedSetPopCommands {
     /** Removes members and replies them with their scores, as pairs if requested. The set must have this many members. */
     static void popAndReply(SlotCall call, int keyArg, SortedSetValue set, ScoreEnd end, long count, boolean pairs) {
         long size = set.size();
-        PoppedElements.Builder popped = DeliveryLog.beginPop(call, PoppedElements.Origin.SORTED_SET, set.record());
-        SortedSetCursor cursor = set.cursor(end == ScoreEnd.MIN ? 0 : size - 1, count, end == ScoreEnd.MAX);
-        while (cursor.next()) {
-            if (pairs) {
-                call.reply().array(2);
+        try (PoppedElements.Builder popped = DeliveryLog.beginPop(call, PoppedElements.Origin.SORTED_SET, set.record())) {
+            SortedSetCursor cursor = set.cursor(end == ScoreEnd.MIN ? 0 : size - 1, count, end == ScoreEnd.MAX);
+            while (cursor.next()) {
+                if (pairs) {
+                    call.reply().array(2);
+                }
+                cursor.member().reply(call.reply());
+                call.reply().dbl(cursor.score());
+                if (popped != null) {
+                    popped.add(cursor.member(), cursor.score());
+                }
             }
-            cursor.member().reply(call.reply());
-            call.reply().dbl(cursor.score());
-            if (popped != null) {
-                popped.add(cursor.member(), cursor.score());
-            }
+            MemberRemoval.remove(call, keyArg, set, end == ScoreEnd.MIN ? 0 : size - count, count, end.event);
+            DeliveryLog.endPop(call, popped);
         }
-        MemberRemoval.remove(call, keyArg, set, end == ScoreEnd.MIN ? 0 : size - count, count, end.event);
-        DeliveryLog.endPop(call, popped);
     }
 
     private static void zmpop(SlotCall call) {

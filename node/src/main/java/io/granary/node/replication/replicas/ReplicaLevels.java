@@ -52,6 +52,7 @@ final class ReplicaLevels {
     synchronized void recount() {
         features.lowest(Stream.of(links.all()).map(link -> new Reader(link.level(), link.name()))
                 .min(Comparator.comparing(Reader::level)).orElse(Reader.NONE));
+        features.highest(Stream.of(links.all()).map(ReplicaLink::level).max(Comparator.naturalOrder()).orElse(FeatureLevel.LATEST));
     }
 
     /** Disconnects the replicas to which this node cannot forward what its own primary has sent. */
