@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Derives the {@link BusKeys} from the passwords of {@code masteruser} and of the default user. If neither has one, the passwords of the
- * users that may run CLUSTER MEET count. A proof is required unless any client may run that command without a password.
+ * Derives the {@link BusKeys} from the passwords of {@code masteruser}, and of the default user if it may run CLUSTER MEET. If there are
+ * none, those of the other users with that permission count. A proof is required unless any client has it without a password.
  *
  * <p>Backups and ACL LIST show the hash of a password, and members are sent {@code masterauth}. So a hash admits a peer only to a node that
  * knows none of these passwords in plaintext, and therefore has no valid {@code masterauth} to lose.
@@ -49,8 +49,10 @@ public final class BusPasswords implements Supplier<BusKeys> {
     @Override
     public synchronized BusKeys get() {
         Login login = Login.of(configuration);
-        boolean open = users.openToAll() && users.mayRun(users.defaultUser(), COMMAND);
-        List<String> ofNodes = hashes(Stream.of(users.find(login.name()), users.defaultUser()).filter(Objects::nonNull));
+        boolean defaultMayAdd = users.mayRun(users.defaultUser(), COMMAND);
+        boolean open = users.openToAll() && defaultMayAdd;
+        List<String> ofNodes = hashes(Stream.concat(
+                Stream.ofNullable(users.find(login.name())), Stream.ofNullable(defaultMayAdd ? users.defaultUser() : null)));
         List<String> hashes = open || !ofNodes.isEmpty() ? ofNodes : hashes(administrators().stream());
 
         List<String> configured = Stream.concat(

@@ -173,6 +173,15 @@ class BusPasswordTest {
     }
 
     @Simulated
+    void thePasswordOfARestrictedDefaultUserAdmitsNoNode() {
+        String users = "--user default on >" + NEW + " ~app:* +@all -@admin --user nodes on >" + OLD + ALL_RIGHTS;
+        try (EmbeddedCluster cluster = EmbeddedCluster.unformed(1, (users + " --masteruser nodes --masterauth " + OLD).split(" "))) {
+            assertRefused(cluster.node(0), NEW, with(NEW));
+            assertJoins(cluster.node(0), OLD, with(OLD));
+        }
+    }
+
+    @Simulated
     void anAuthenticatedClientAddsANodeThatCannotProveThePassword() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, with(OLD)); EmbeddedCluster others = EmbeddedCluster.unformed(1)) {
             EmbeddedNode guest = others.node(0);
