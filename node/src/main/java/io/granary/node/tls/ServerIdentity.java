@@ -44,14 +44,18 @@ record ServerIdentity(Collection<InetSocketAddress> typed, @Nullable String serv
         }
     }
 
-    /** @param typedHosts see {@link #typedHosts} */
-    void check(X509Certificate certificate, String host, List<String> typedHosts) throws CertificateException {
+    /**
+     * @param typedHosts see {@link #typedHosts}
+     * @param hostname the name that the cluster has for the node; null for none
+     */
+    void check(X509Certificate certificate, String host, List<String> typedHosts, @Nullable String hostname) throws CertificateException {
         List<String> names = PeerNames.alternativeNames(certificate, PeerNames.DNS_NAME);
         List<String> addresses = PeerNames.alternativeNames(certificate, IP_ADDRESS);
         // the address to which a typed name was resolved proves nothing, because DNS is not authenticated
         List<String> wanted = Stream.concat(Stream.ofNullable(serverName), (typedHosts.isEmpty() ? List.of(host) : typedHosts).stream())
                 .toList();
-        for (String each : Stream.concat(wanted.stream(), typed.stream().map(InetSocketAddress::getHostString)).toList()) {
+        Stream<String> others = Stream.concat(Stream.ofNullable(hostname), typed.stream().map(InetSocketAddress::getHostString));
+        for (String each : Stream.concat(wanted.stream(), others).toList()) {
             if (isAddress(each) ? addresses.stream().anyMatch(address -> isSameAddress(each, address))
                     : PeerNames.of(each.replaceFirst("\\.$", "")).areIn(certificate)) {
                 return;

@@ -9,6 +9,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -26,6 +28,7 @@ public final class TlsClient {
     private final Options options;
     private final @Nullable X509Certificate ownCertificate;
     private final ServerIdentity identity;
+    private final Map<InetSocketAddress, String> hostnames = new ConcurrentHashMap<>();
 
     private TlsClient(Options options) throws TlsFailure, GeneralSecurityException {
         this.options = options;
@@ -68,6 +71,11 @@ public final class TlsClient {
                 : Authorities.trusted(options.authorities(), options.authorityFolder());
     }
 
+    /** Also accepts a certificate for the hostname that a verified member has reported for the node at an address. */
+    public void expect(String host, int port, String hostname) {
+        hostnames.put(InetSocketAddress.createUnresolved(host, port), hostname);
+    }
+
     /** Encrypts a connection. When the returned socket is closed, the connection closes, too. */
     public Socket secure(Socket connected, String host) throws IOException {
         List<String> typedHosts = identity.typedHosts(host, connected.getInetAddress(), connected.getPort());
@@ -84,7 +92,8 @@ public final class TlsClient {
             // a server that presents the certificate of this client has its private key, as in the pods of one cluster
             if (!options.trustsAll() && socket.getSession().getPeerCertificates()[0] instanceof X509Certificate presented
                     && !presented.equals(ownCertificate)) {
-                identity.check(presented, host, typedHosts);
+                String hostname = hostnames.get(InetSocketAddress.createUnresolved(host, connected.getPort()));
+                identity.check(presented, host, typedHosts, hostname);
             }
         } catch (CertificateException refused) {
             throw new SSLHandshakeException(refused.getMessage());

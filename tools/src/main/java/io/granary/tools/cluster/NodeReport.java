@@ -4,6 +4,7 @@ import io.granary.gossip.ReplicaPriority;
 import io.granary.node.formation.Location;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
+import io.granary.node.tls.TlsClient;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -83,6 +84,7 @@ public record NodeReport(
             }
             info = InfoText.parse(connection.text("INFO"));
             List<NodeEntry> known = member ? NodeEntry.parseAll(connection.text("CLUSTER", "NODES")) : List.of();
+            expectHostnames(known, access.tls());
             NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
             Identity identity = self == null ? new Identity.RunId(info.text("run_id")) : new Identity.NodeId(self.id());
@@ -96,6 +98,14 @@ public record NodeReport(
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
             return unanswered(address, contact(Contact.after(e, access), answered, info), null,
                     answered && told == null ? List.of() : told);
+        }
+    }
+
+    private static void expectHostnames(List<NodeEntry> known, @Nullable TlsClient tls) {
+        for (NodeEntry each : known) {
+            if (tls != null && each.address() != null && !each.hostname().isEmpty()) {
+                tls.expect(each.address().host(), each.address().port(), each.hostname());
+            }
         }
     }
 

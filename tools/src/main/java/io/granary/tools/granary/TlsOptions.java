@@ -34,7 +34,8 @@ final class TlsOptions {
     @Option(names = "--key", paramLabel = "FILE", description = "the private key of this certificate")
     private @Nullable Path key;
 
-    @Option(names = "--sni", paramLabel = "HOST", description = "the server name to send to the node (SNI), and to accept in its certificate")
+    @Option(names = "--sni", paramLabel = "HOST",
+            description = "the server name to send to the node (SNI), and to accept in its certificate")
     private @Nullable String serverName;
 
     @Option(names = "--insecure", description = "skip certificate verification")

@@ -1,8 +1,11 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.RedisCli;
 import io.granary.node.kit.TestNode;
 import io.granary.node.tls.TestCertificates;
 import io.granary.slots.kit.Connection;
@@ -14,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +63,35 @@ class HostVerificationTest {
             assertThat(admin.cli("ACL", "LOG").contains("auth")).as(output).isEqualTo(sent);
             assertThat(output.contains("--sni NAME")).as(output).isEqualTo(!sent);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"second.test, true", "third.test, false"})
+    void aDiscoveredNodeMayHaveAPublicCertificateForItsHostname(String announced, boolean accepted, @TempDir Path folder)
+            throws IOException {
+        TestCertificates certificates = TestCertificates.in(folder);
+        try (EmbeddedCluster first = startAs(certificates, folder, "localhost", "localhost");
+                EmbeddedCluster second = startAs(certificates, folder, "second.test", announced)) {
+            String port = Integer.toString(first.node(0).port());
+            RedisCli.run(Stream.concat(certificates.cliArguments().stream(),
+                    Stream.of("-p", port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(second.node(0).port()))).toArray(String[]::new));
+            await().until(() -> first.node(0).view().nodes().stream().anyMatch(each -> announced.equals(each.hostname())));
+            String java = "-Djdk.net.hosts.file=" + Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n")
+                    + " -Djavax.net.ssl.trustStore=" + certificates.trustStore()
+                    + " -Djavax.net.ssl.trustStorePassword=" + new String(TestCertificates.password());
+            String output = granary(folder, java, "status rediss://localhost:" + port);
+            assertThat(output).contains(Integer.toString(second.node(0).port()));
+            assertThat(output.contains("the certificate is for second.test")).as(output).isEqualTo(!accepted);
+        }
+    }
+
+    private static EmbeddedCluster startAs(TestCertificates certificates, Path folder, String certified, String announced) {
+        certificates.issueForHosts(certified, "DNS:" + certified);
+        List<String> directives = new ArrayList<>(certificates.directives());
+        directives.addAll(List.of("--tls-cert-file", folder.resolve(certified + ".crt").toString(),
+                "--tls-key-file", folder.resolve(certified + ".key").toString(), "--tls-cluster", "yes", "--tls-auth-clients", "no",
+                "--cluster-node-timeout", "10000", "--cluster-announce-hostname", announced));
+        return EmbeddedCluster.unformed(1, directives.toArray(String[]::new));
     }
 
     private static String granary(Path folder, String javaOptions, String words) throws IOException {
