@@ -165,7 +165,7 @@ public final class AggregateCommands {
      */
     private static Collection<Index> indexes(SlotCall call) {
         Indexes indexes = SearchAccess.indexes(call);
-        NameFilter readable = call.readableKeys();
+        NameFilter readable = call.queryableKeys();
         return indexes == null ? List.of()
                 : indexes.all().stream().filter(index -> SearchRights.covers(readable, index.definition())).toList();
     }

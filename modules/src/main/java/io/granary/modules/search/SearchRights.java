@@ -21,7 +21,7 @@ public final class SearchRights {
     }
 
     public static void requireRead(KeyRights rights, Definition index) {
-        require(rights, rights.readableKeys(), index);
+        require(rights, rights.queryableKeys(), index);
     }
 
     public static void requireChange(KeyRights rights, Definition index) {
@@ -46,7 +46,7 @@ public final class SearchRights {
 
     /** Returns the name of a dictionary if the user may read it. */
     public static String readableDictionary(KeyRights rights, String name) {
-        return dictionary(rights, rights.readableKeys(), name);
+        return dictionary(rights, rights.queryableKeys(), name);
     }
 
     /** Returns the name of a dictionary if the user may change it. */

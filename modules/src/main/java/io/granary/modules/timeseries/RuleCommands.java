@@ -73,7 +73,7 @@ public final class RuleCommands {
             throw error("the source key and destination key should be different");
         }
         // the destination reveals the samples of the source
-        if (!call.readableKeys().matches(request.toText(1))) {
+        if (!call.queryableKeys().matches(request.toText(1))) {
             throw call.denied(request.toText(1));
         }
         link(call, request.toText(1), new Rule(request.toText(2), new Buckets(duration, alignment), aggregators.getFirst()));

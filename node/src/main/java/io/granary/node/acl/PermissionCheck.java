@@ -34,7 +34,7 @@ public final class PermissionCheck implements KeyVisitor {
         Denial worst = null;
         List<Selector> selectors = rules.selectors();
         for (int i = 0; i < selectors.size(); i++) {
-            Denial denial = denial(selectors.get(i), command, checked, database, databases);
+            Denial denial = denial(rules, selectors.get(i), command, checked, database, databases);
             if (denial == null) {
                 return null;
             }
@@ -46,7 +46,7 @@ public final class PermissionCheck implements KeyVisitor {
     /** Whether the user may run the request and, with the same selector, read every key. */
     public boolean allowsWithAllKeys(UserRules rules, Command<?> command, Request checked, int database, int databases) {
         return rules.unrestricted() || rules.selectors().stream().anyMatch(
-                selector -> selector.allowsToReadAllKeys() && denial(selector, command, checked, database, databases) == null);
+                selector -> selector.allowsToReadAllKeys() && denial(rules, selector, command, checked, database, databases) == null);
     }
 
     /**
@@ -56,28 +56,29 @@ public final class PermissionCheck implements KeyVisitor {
     public boolean allowsWithPrefixes(
             UserRules rules, Command<?> command, Request checked, int database, int databases, List<String> prefixes, boolean written) {
         int needed = written ? KeyPattern.READ_WRITE : KeyPattern.READ;
-        return rules.unrestricted() || rules.selectors().stream().anyMatch(
-                selector -> selector.allowsPrefixes(prefixes, needed) && denial(selector, command, checked, database, databases) == null);
+        return rules.unrestricted() || rules.selectors().stream().anyMatch(selector -> selector.allowsPrefixes(prefixes, needed)
+                && denial(rules, selector, command, checked, database, databases) == null);
     }
 
     /** Whether the user may run the request as if its reach were {@link Reach#SHARED}. */
     public boolean allowsShared(UserRules rules, Command<?> command, Request checked, int database, int databases) {
         return rules.unrestricted() || rules.selectors().stream().anyMatch(
-                selector -> selector.grants(command, Reach.SHARED) && denial(selector, command, checked, database, databases) == null);
+                selector -> selector.grants(command, Reach.SHARED, rules.isTenant())
+                        && denial(rules, selector, command, checked, database, databases) == null);
     }
 
     /** What a request that the user may run can show and change. */
     public Visibility visibility(UserRules rules, Command<?> command, Request checked, int database, int databases) {
-        return new Visibility(rules, database, selector -> denial(selector, command, checked, database, databases) == null);
+        return new Visibility(rules, database, selector -> denial(rules, selector, command, checked, database, databases) == null);
     }
 
-    private @Nullable Denial denial(Selector selector, Command<?> command, Request checked, int database, int databases) {
+    private @Nullable Denial denial(UserRules rules, Selector selector, Command<?> command, Request checked, int database, int databases) {
         List<Integer> allowed = selector.databases();
         String denied = allowed == null ? null : DatabaseRule.denied(allowed, command, checked, database, databases);
         if (denied != null) {
             return new Denial(Reason.DATABASE, 0, denied);
         }
-        if (!selector.commands().allow(command, checked) || !selector.grants(command, command.reach())) {
+        if (!selector.commands().allow(command, checked) || !selector.grants(command, command.reach(), rules.isTenant())) {
             return new Denial(Reason.COMMAND, 0);
         }
         if (!selector.allKeys() && checked.count() > 1) {

@@ -21,13 +21,17 @@ public record Selector(
         return commands.unrestricted() && allKeys && allChannels && databases == null;
     }
 
-    /** Whether the selector is enough for a command with this reach, provided that its command rules allow the command. */
-    boolean grants(Command<?> command, Reach reach) {
+    /**
+     * Whether the selector is enough for a command with this reach, provided that its command rules allow the command.
+     *
+     * @param tenant {@link UserRules#isTenant} of the user who has the selector
+     */
+    boolean grants(Command<?> command, Reach reach, boolean tenant) {
         return switch (reach) {
             case REQUEST, FILTERED -> true;
             case ALL_KEYS -> ownsAllKeys() || commands.names(command);
             case SHARED -> (ownsAllKeys() && databases == null) || commands.names(command);
-            case ADMINISTRATION -> keys.isEmpty() || ownsAllKeys() || commands.namesAdministrative(command);
+            case ADMINISTRATION -> !tenant || ownsAllKeys() || commands.namesAdministrative(command);
         };
     }
 

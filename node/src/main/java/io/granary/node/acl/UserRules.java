@@ -18,6 +18,7 @@ public final class UserRules {
     private final List<Role> roles;
     private final List<Selector> selectors;
     private final boolean unrestricted;
+    private final boolean tenant;
 
     /** Made at the first use. Each thread gets an equal text. */
     private @Nullable String shown;
@@ -38,6 +39,7 @@ public final class UserRules {
         this.roles = List.copyOf(roles);
         selectors = List.copyOf(Stream.concat(own.stream(), roles.stream().flatMap(role -> role.selectors().stream())).toList());
         unrestricted = selectors.stream().anyMatch(Selector::unrestricted);
+        tenant = selectors.stream().anyMatch(selector -> !selector.keys().isEmpty());
     }
 
     /** The same rules with other passwords. */
@@ -72,6 +74,11 @@ public final class UserRules {
     /** Whether the user may do everything, so that no request needs a check. */
     public boolean unrestricted() {
         return unrestricted;
+    }
+
+    /** Whether any selector, also of a role, has a key pattern other than {@code ~*}. */
+    boolean isTenant() {
+        return tenant;
     }
 
     /** The selectors that are given to the user directly, the root selector first. */

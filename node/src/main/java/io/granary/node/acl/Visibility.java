@@ -29,6 +29,11 @@ public final class Visibility {
         return keys(selectors(command -> command.keySpecs().any()), KeyPattern.READ);
     }
 
+    /** The keys whose content the request may read. Only the selectors that allow it count, as for a key in the request. */
+    public NameFilter queryableKeys() {
+        return keys(rules.selectors().stream().filter(allowsRequest), KeyPattern.READ);
+    }
+
     /** Only the selectors that allow the request count, as for a key in the request. */
     public NameFilter writableKeys() {
         return keys(rules.selectors().stream().filter(allowsRequest), KeyPattern.WRITE);
@@ -38,11 +43,12 @@ public final class Visibility {
     public NameFilter countedKeys() {
         NameFilter readable = readableKeys();
         return readable.isAll() || rules.selectors().stream().allMatch(selector -> !selector.allKeys() && selector.keys().isEmpty())
-                || rules.selectors().stream().anyMatch(Visibility::replicates) ? NameFilter.ALL : readable;
+                || rules.selectors().stream().anyMatch(this::replicates) ? NameFilter.ALL : readable;
     }
 
-    private static boolean replicates(Selector selector) {
-        return selector.commands().allowAny(command -> command.name().equals("PSYNC") && selector.grants(command, command.reach()));
+    private boolean replicates(Selector selector) {
+        return selector.commands().allowAny(
+                command -> command.name().equals("PSYNC") && selector.grants(command, command.reach(), rules.isTenant()));
     }
 
     public NameFilter usableChannels() {

@@ -16,6 +16,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.NameFilter;
+import io.granary.slots.command.Progress;
 import io.granary.slots.command.Reach;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.DatabaseNumbers;
@@ -31,7 +32,6 @@ import java.util.stream.IntStream;
 public final class ClusterSlotsCommands {
 
     private static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
-    private static final int COUNT_STEP = 1000;
 
     private final ClusterServices services;
     private final OperatorReplies replies;
@@ -168,14 +168,23 @@ public final class ClusterSlotsCommands {
         if (!Slot.isValid(slot)) {
             throw Errors.err("Invalid slot");
         }
+        Progress earlier = call.progress();
+        // Nodes and tools decide from the count of a slot in transit whether any key is left, so it includes the keys of all users.
+        NameFilter counted = isInTransit((int) slot) ? NameFilter.ALL : call.countedKeys();
+        if (!counted.isAll()) {
+            SlotWalk walk = earlier instanceof SlotWalk begun ? begun : new SlotWalk((int) slot);
+            while (walk.step(call.keyspace(), () -> stores(call, (int) slot), (_, store, record) -> matches(counted, store, record))) {
+                call.pause(walk);
+            }
+            call.reply().integer(walk.accepted());
+            return;
+        }
         StripeLock lock = call.keyspace().lock((int) slot);
         lock.lock();
         try {
             boolean markers = showsMarkers((int) slot);
-            // Nodes and tools decide from the count of a slot in transit whether any key is left, so it includes the keys of all users.
-            NameFilter counted = isInTransit((int) slot) ? NameFilter.ALL : call.countedKeys();
             call.reply().integer(stores(call, (int) slot).stream()
-                    .mapToLong(store -> !counted.isAll() ? count(store, counted) : markers ? store.size() : store.sizeWithoutMarkers())
+                    .mapToLong(store -> markers ? store.size() : store.sizeWithoutMarkers())
                     .sum() + emptiedQueues(call, (int) slot).size());
         } finally {
             lock.unlock();
@@ -185,15 +194,6 @@ public final class ClusterSlotsCommands {
     /** A tool has to migrate a queue to which popped elements may return, even if it is empty. */
     private List<byte[]> emptiedQueues(SlotCall call, int slot) {
         return isInTransit(slot) ? call.keyspace().deliveries().emptiedQueues(slot, stores(call, slot)) : List.of();
-    }
-
-    private static long count(SlotStore store, NameFilter counted) {
-        long[] count = {0};
-        long cursor = 0;
-        do {
-            cursor = store.table().scan(cursor, COUNT_STEP, record -> count[0] += matches(counted, store, record) ? 1 : 0);
-        } while (cursor != 0);
-        return count[0];
     }
 
     private static boolean matches(NameFilter names, SlotStore store, long record) {
@@ -206,18 +206,63 @@ public final class ClusterSlotsCommands {
         if (!Slot.isValid(slot) || count < 0) {
             throw Errors.err("Invalid slot or number of keys");
         }
-        StripeLock lock = call.keyspace().lock((int) slot);
+        NameFilter readable = call.readableKeys();
+        if (readable.isAll() || isInTransit((int) slot)) {
+            replyFirstKeys(call, (int) slot, count, readable);
+        } else {
+            replyReadableKeys(call, (int) slot, count, readable);
+        }
+    }
+
+    /** Skips no key, but refuses if the user may not read one. A tool hands a slot over when the list is empty. */
+    private void replyFirstKeys(SlotCall call, int slot, long count, NameFilter readable) {
+        StripeLock lock = call.keyspace().lock(slot);
         lock.lock();
         try {
-            NameFilter readable = call.readableKeys();
+            List<SlotStore> stores = stores(call, slot);
+            boolean markers = showsMarkers(slot);
+            long[][] records = new long[stores.size()][];
+            long keys = 0;
+            boolean hidden = false;
+            for (int i = 0; i < stores.size(); i++) {
+                SlotStore store = stores.get(i);
+                List<SlotStore> before = stores.subList(0, i);
+                records[i] = records(store, (int) Math.min(count - keys, store.size()), record -> isListed(before, store, record, markers));
+                keys += records[i].length;
+                hidden |= !Arrays.stream(records[i]).allMatch(record -> matches(readable, store, record));
+            }
+            List<byte[]> queues = emptiedQueues(call, slot).stream().limit(count - keys).toList();
+            if (hidden || !queues.stream().allMatch(readable::matches)) {
+                throw call.denied("*", "all keys of a slot that is migrating or belongs to another shard");
+            }
             long mark = call.reply().buffer().mark();
-            long keys = replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot), readable);
-            List<byte[]> queues = emptiedQueues(call, (int) slot).stream().filter(readable::matches).limit(count - keys).toList();
+            for (int i = 0; i < stores.size(); i++) {
+                for (long record : records[i]) {
+                    replyKey(call.reply(), stores.get(i), record);
+                }
+            }
             queues.forEach(call.reply()::bulk);
             call.reply().arrayBefore(mark, keys + queues.size());
         } finally {
             lock.unlock();
         }
+    }
+
+    private void replyReadableKeys(SlotCall call, int slot, long count, NameFilter readable) {
+        long mark = call.reply().buffer().mark();
+        SlotWalk walk = new SlotWalk(slot);
+        SlotWalk.Visitor visitor = (before, store, record) -> {
+            boolean listed = walk.accepted() < count && matches(readable, store, record) && isListed(before, store, record, false);
+            if (listed) {
+                replyKey(call.reply(), store, record);
+            }
+            return listed;
+        };
+        boolean more = true;
+        while (more && walk.accepted() < count) {
+            more = walk.step(call.keyspace(), () -> stores(call, slot), visitor);
+        }
+        call.reply().arrayBefore(mark, walk.accepted());
     }
 
     /**
@@ -245,21 +290,14 @@ public final class ClusterSlotsCommands {
         return isInTransit(slot);
     }
 
-    /** Writes the first keys of a slot, database by database, and returns their number. A name in several of them is there once. */
-    private static long replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers, NameFilter readable) {
-        long replied = 0;
-        for (int i = 0; i < stores.size(); i++) {
-            SlotStore store = stores.get(i);
-            List<SlotStore> before = stores.subList(0, i);
-            LongPredicate isNew = record -> before.stream().allMatch(other -> other.find(store.key(record)) == SlotStore.NONE);
-            LongPredicate isShown = record -> matches(readable, store, record)
-                    && (markers || !ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record)));
-            for (long record : records(store, (int) Math.min(count - replied, store.size()), isShown.and(isNew))) {
-                reply.bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
-                replied++;
-            }
-        }
-        return replied;
+    /** A name that is in several databases is listed only with the first of them. */
+    private static boolean isListed(List<SlotStore> before, SlotStore store, long record, boolean markers) {
+        return (markers || !ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record)))
+                && before.stream().allMatch(other -> other.find(store.key(record)) == SlotStore.NONE);
+    }
+
+    private static void replyKey(ReplyWriter reply, SlotStore store, long record) {
+        reply.bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
     }
 
     /** The first wanted records of a scan. */

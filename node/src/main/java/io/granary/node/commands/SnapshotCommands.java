@@ -17,6 +17,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.Reach;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -44,6 +45,7 @@ public final class SnapshotCommands {
                         .flags(NO_ASYNC_LOADING, ADMIN, NOSCRIPT)
                         .history("3.2.2", "Added the `SCHEDULE` option."),
                 Command.of("LASTSAVE", "", this::lastSave)
+                        .reach(Reach.REQUEST)
                         .doc("1.0.0", "O(1)", "Returns the Unix timestamp of the last successful save to disk.")
                         .flags(LOADING, STALE, FAST)
                         .categories(AclCategory.ADMIN, AclCategory.DANGEROUS)

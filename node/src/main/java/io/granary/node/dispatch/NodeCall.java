@@ -322,6 +322,11 @@ public class NodeCall extends SlotCall {
     }
 
     @Override
+    public NameFilter queryableKeys() {
+        return permissions.names(caller, request(), Visibility::queryableKeys);
+    }
+
+    @Override
     public NameFilter writableKeys() {
         return permissions.names(caller, request(), Visibility::writableKeys);
     }

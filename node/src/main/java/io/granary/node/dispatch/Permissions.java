@@ -139,6 +139,11 @@ final class Permissions {
             }
 
             @Override
+            public NameFilter queryableKeys() {
+                return names(caller, request, Visibility::queryableKeys);
+            }
+
+            @Override
             public NameFilter writableKeys() {
                 return names(caller, request, Visibility::writableKeys);
             }

@@ -333,13 +333,13 @@ public final class FunctionCommands {
 
     // -- reports
 
-    private List<FunctionLibrary> readable(NodeCall call) {
-        NameFilter keys = call.readableKeys();
+    private List<FunctionLibrary> readable(NodeCall call, boolean withCode) {
+        NameFilter keys = withCode ? call.queryableKeys() : call.readableKeys();
         return functions.current().all().stream().filter(library -> LibraryRights.covers(keys, library.name())).toList();
     }
 
     private void dump(NodeCall call) {
-        List<byte[]> codes = readable(call).stream().map(library -> library.code().bytes()).toList();
+        List<byte[]> codes = readable(call, true).stream().map(library -> library.code().bytes()).toList();
         try (Arena arena = Arena.ofConfined()) {
             call.reply().bulk(FunctionsPayload.of(codes, codecs.packsStrings(), arena).toArray(ValueLayout.JAVA_BYTE));
         }
@@ -361,7 +361,8 @@ public final class FunctionCommands {
             }
         }
         Glob wanted = pattern;
-        List<FunctionLibrary> listed = readable(call).stream().filter(library -> wanted == null || wanted.matches(library.name())).toList();
+        List<FunctionLibrary> listed = readable(call, withCode).stream()
+                .filter(library -> wanted == null || wanted.matches(library.name())).toList();
         call.reply().array(listed.size());
         for (FunctionLibrary library : listed) {
             describe(library, withCode, call.reply());
@@ -411,7 +412,7 @@ public final class FunctionCommands {
         reply.map(1);
         reply.bulk("LUA");
         reply.map(2);
-        List<FunctionLibrary> libraries = readable(call);
+        List<FunctionLibrary> libraries = readable(call, false);
         field(reply, "libraries_count", libraries.size());
         field(reply, "functions_count", libraries.stream().mapToLong(library -> library.functions().size()).sum());
     }

@@ -35,6 +35,11 @@ record Tenant(String name, String text, String number) {
             "FT.CREATE ~index PREFIX 1 ~doc: SCHEMA a TAG SORTABLE b TEXT! n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2",
             "FT.CREATE ~TEXT-index PREFIX 1 ~doc: SCHEMA TEXT TAG", "FT.ALIASADD ~alias ~index", "FT.ALIASADD ~TEXT-alias ~index",
             "FT.SYNUPDATE ~index TEXT TEXT a", "FT.DICTADD ~dictionary TEXT",
+            // without a hash tag, they belong to the whole cluster
+            "FT.CREATE NAME:index PREFIX 1 NAME: SCHEMA a TAG SORTABLE b TEXT! n NUMERIC"
+                    + " v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2",
+            "FT.CREATE NAME:TEXT-index PREFIX 1 NAME: SCHEMA TEXT TAG", "FT.ALIASADD NAME:alias NAME:index",
+            "FT.ALIASADD NAME:TEXT-alias NAME:index", "FT.SYNUPDATE NAME:index TEXT TEXT a", "FT.DICTADD NAME:dictionary TEXT",
             "FUNCTION LOAD REPLACE #!lua\tname=NAME\nredis.register_function('NAME_TEXT',function()return'TEXT'end)",
             "SCRIPT LOAD return'TEXT'");
 
@@ -82,6 +87,9 @@ record Tenant(String name, String text, String number) {
                 keys().flatMap(key -> Stream.of("DUMP " + key, "PEXPIRETIME " + key, "BLESS GET " + key)),
                 Stream.of("FT.SEARCH ~alias *", "FT.SEARCH ~TEXT-alias *", "FT.SEARCH ~TEXT-index *", "FT.SYNDUMP ~index",
                         "FT.ALIASLIST ~index", "FT.TAGVALS ~index x", "FT.DICTDUMP ~dictionary", "FUNCTION LIST LIBRARYNAME NAME WITHCODE",
+                        "FT.SEARCH NAME:alias @a:{none}", "FT.SEARCH NAME:TEXT-alias @a:{none}",
+                        "FT.SEARCH NAME:TEXT-index @TEXT:{none}", "FT.SYNDUMP NAME:index", "FT.ALIASLIST NAME:index",
+                        "FT.TAGVALS NAME:index x", "FT.DICTDUMP NAME:dictionary",
                         "KEYS " + name + ":*", "ACL GETUSER NAME", "PUBSUB NUMSUB ~TEXT")));
     }
 }

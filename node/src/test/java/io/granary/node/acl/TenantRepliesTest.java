@@ -3,12 +3,14 @@ package io.granary.node.acl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Reach;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +108,97 @@ class TenantRepliesTest {
             assertThat(ask(tenant, "DBSIZE").text()).isEqualTo("2");
             assertThat(ask(tenant, "CLUSTER SLOT-STATS SLOTSRANGE 0 1").text()).startsWith("NOPERM");
         }
+    }
+
+    @Test
+    void aSlotWithManyKeysIsFilteredInSteps() {
+        try (TestNode clustered = TestNode.start("--cluster-enabled", "yes"); Connection tenant = clustered.connect()) {
+            ask(tenant, "CLUSTER ADDSLOTSRANGE 0 16383");
+            await().until(() -> !ask(tenant, "MSET a:{t}1 1 a:{t}2 2").isError());
+            ask(tenant, "DEBUG POPULATE 30000 b:{t}");
+            ask(tenant, "ACL SETUSER ann on >pw +@all ~a:*");
+            ask(tenant, "ACL SETUSER bob on >pw +@all ~b:*");
+            int slot = ClusterConnection.slotOf("t");
+            ask(tenant, "AUTH ann pw");
+            assertThat(texts(ask(tenant, "CLUSTER GETKEYSINSLOT " + slot + " 10"))).containsExactly("a:{t}1", "a:{t}2");
+            assertThat(texts(ask(tenant, "CLUSTER GETKEYSINSLOT " + slot + " 0"))).isEmpty();
+            assertThat(ask(tenant, "CLUSTER COUNTKEYSINSLOT " + slot).text()).isEqualTo("2");
+            ask(tenant, "AUTH bob pw");
+            assertThat(texts(ask(tenant, "CLUSTER GETKEYSINSLOT " + slot + " 20000")).stream().distinct().count()).isEqualTo(20_000);
+            assertThat(ask(tenant, "CLUSTER COUNTKEYSINSLOT " + slot).text()).isEqualTo("30000");
+        }
+    }
+
+    @Test
+    void aSlotInTransitDoesNotLookEmptyWhileItHasForeignKeys() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Connection owner = Connection.to(cluster.node(0).port());
+                Connection tool = Connection.to(cluster.node(0).port())) {
+            int slot = ClusterConnection.slotOf("b");
+            ask(owner, "MSET app:{b} 1 other:{b} 2");
+            ask(owner, "ACL SETUSER tool on >pw +@all +@admin ~app:*");
+            ask(tool, "AUTH tool pw");
+            String list = "CLUSTER GETKEYSINSLOT " + slot + " 10";
+            assertThat(texts(ask(tool, list))).containsExactly("app:{b}");
+            assertThat(ask(tool, "CLUSTER SETSLOT " + slot + " MIGRATING " + cluster.node(1).id().hex()).text()).isEqualTo("OK");
+            assertThat(tool.cli(list.split(" "))).contains("NOPERM").doesNotContain("other:");
+            assertThat(owner.cli("ACL", "LOG")).contains("\"tool\"");
+            assertThat(ask(owner, "DEL other:{b}").text()).isEqualTo("1");
+            assertThat(texts(ask(tool, list))).containsExactly("app:{b}");
+        }
+    }
+
+    @Test
+    void aSelectorWithoutKeysDoesNotMakeATenantAnOperator() {
+        ask(operator, "ACL SETROLE acme ~a:* +@read");
+        ask(operator, "ACL SETROLE connects +@connection");
+        for (String rules : List.of("+@all role=acme", "~a:* +get (+@all &a:*)", "~a:* +get role=connects")) {
+            login(rules);
+            for (String request : List.of("CLIENT LIST", "CLIENT KILL ID 999", "MONITOR", "PSYNC ? -1", "ACL SETUSER ann ~*")) {
+                assertThat(ask(operator, "ACL DRYRUN ann " + request).text()).as("%s: %s", rules, request).contains("no permissions");
+            }
+        }
+        login("+@all role=acme");
+        assertThat(ask("DBSIZE").text()).isEqualTo("2");
+        login("~a:* +get (+client|list)");
+        assertThat(ask("CLIENT LIST").isError()).isFalse();
+        login("+@connection role=connects");
+        assertThat(ask("CLIENT LIST").isError()).isFalse();
+    }
+
+    @Test
+    void monitorsAndSentinelClientsAskForTheRoleAndTheLastSave() {
+        for (String rules : List.of("+@all", "+@admin", "+@all ~a:*")) {
+            login(rules);
+            assertThat(Stream.of("ROLE", "LASTSAVE").map(this::ask)).as(rules).noneMatch(Frame::isError);
+        }
+    }
+
+    /** A command that declares no reach is refused to all clients with patterns, and to monitoring agents. */
+    @Test
+    void onlyTheDocumentedCommandsAreShared() {
+        try (TestNode clustered = TestNode.start("--cluster-enabled", "yes")) {
+            assertThat(Stream.of(node, clustered).flatMap(each -> each.node().table().all().stream())
+                    .filter(command -> command.reach() == Reach.SHARED).map(Command::name))
+                    .containsOnly("FUNCTION FLUSH", "SCRIPT FLUSH", "SCRIPT SHOW", "MEMORY PURGE");
+        }
+    }
+
+    @Test
+    void valuesNeedTheCommandAndTheKeysInOneSelector() {
+        Stream.of("FT.CREATE theirs PREFIX 1 b: SCHEMA t TAG", "FT.DICTADD b:words secret", "TS.ADD b:series 1 2 LABELS site oslo")
+                .forEach(request -> assertThat(ask(operator, request).isError()).as(request).isFalse());
+        operator.ask("FUNCTION", "LOAD", "#!lua name=b\nredis.register_function('b_f', function() return 'secret' end)");
+        login("~a:* %W~b:* +@all (~b:* +hset)");
+        for (String request : List.of("FT.CREATE spy PREFIX 1 b: SCHEMA t TAG", "FT.SEARCH theirs *", "FT.DICTDUMP b:words",
+                "TS.CREATERULE b:series a:copy AGGREGATION sum 1")) {
+            assertThat(client.cli(request.split(" "))).as(request).contains("NOPERM");
+        }
+        for (String request : List.of("TS.MGET FILTER site=oslo", "TS.QUERYLABELS VALUES site", "FUNCTION LIST WITHCODE")) {
+            assertThat(ask(request).items()).as(request).isEmpty();
+        }
+        assertThat(ask("FUNCTION DUMP").text()).doesNotContain("name=b");
+        assertThat(texts(ask("FT._LIST"))).containsExactly("theirs");
+        assertThat(ask("FUNCTION LIST").items()).hasSize(1);
     }
 
     @Test

@@ -3,7 +3,11 @@ package io.granary.slots.command;
 /** What the user of one request may do with keys, and with the objects that are named like keys. */
 public interface KeyRights {
 
+    /** The keys whose names a reply may list. */
     NameFilter readableKeys();
+
+    /** The keys whose content this request may read. Only the selectors that allow the request count. */
+    NameFilter queryableKeys();
 
     NameFilter writableKeys();
 

@@ -66,6 +66,14 @@ public final class NameFilter {
 
     /** As the other methods, for a name outside of the heap. */
     public boolean matches(MemorySegment bytes, long offset, long length) {
-        return isAll() || globs.stream().anyMatch(glob -> glob.matches(bytes, offset, length));
+        if (isAll()) {
+            return true;
+        }
+        for (int i = 0; i < globs.size(); i++) {
+            if (globs.get(i).matches(bytes, offset, length)) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -10,8 +10,8 @@ public enum Reach {
     /** Nothing private. The command uses the keys and channels in its request, the client's own connection, or public facts. */
     REQUEST,
     /**
-     * The body skips what the user may not read, with {@link SlotCall#readableKeys} or {@link SlotCall#usableChannels}. It refuses to
-     * change what is not the user's own.
+     * The body skips what the user may not read, with {@link SlotCall#readableKeys} for names, {@link SlotCall#queryableKeys} for
+     * values, or {@link SlotCall#usableChannels}. It refuses to change what is not the user's own.
      */
     FILTERED,
     /** All keys of some databases. The user needs {@code ~*}, or a rule that names the command. */
@@ -20,7 +20,7 @@ public enum Reach {
     SHARED,
     /**
      * The node or the cluster. A user with key patterns needs {@code +@admin}, or a rule that names the command or its container. A user
-     * without any key pattern is an operator, and needs no such rule.
+     * without a key pattern in any selector or role is an operator, and needs no such rule.
      */
     ADMINISTRATION
 }

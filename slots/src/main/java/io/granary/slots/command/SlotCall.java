@@ -457,6 +457,11 @@ public class SlotCall extends KeyLookup implements KeyRights {
         return NameFilter.ALL;
     }
 
+    @Override
+    public NameFilter queryableKeys() {
+        return NameFilter.ALL;
+    }
+
     /** The keys that the caller may change with this request. Other named objects belong to the caller if their names match. */
     @Override
     public NameFilter writableKeys() {

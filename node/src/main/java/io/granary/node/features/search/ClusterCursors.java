@@ -77,7 +77,7 @@ final class ClusterCursors {
 
     /** Answers a client, if need be with the help of the node that has the cursor. */
     LaterReplies.Work answer(Request request, byte[][] arguments, KeyRights rights) {
-        List<String> indexes = definitions.readable(rights.readableKeys());
+        List<String> indexes = definitions.readable(rights.queryableKeys());
         long first = number(request) >>> NUMBER_BITS << NUMBER_BITS;
         return (reply, memory) -> {
             ClusterView now = view.get();
@@ -116,7 +116,7 @@ final class ClusterCursors {
      */
     void answerNode(ClientSession session, Request request, String note, KeyRights rights) {
         List<String> words = Catalog.decode(note);
-        List<String> indexes = new ArrayList<>(definitions.readable(rights.readableKeys()));
+        List<String> indexes = new ArrayList<>(definitions.readable(rights.queryableKeys()));
         indexes.retainAll(words.subList(1, words.size()));
         replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, memory) -> {
             CommandException[] refused = new CommandException[1];

@@ -141,7 +141,7 @@ final class ClusterSearch implements ClusterIndexes {
         byte[][] arguments = new byte[request.count()][];
         Arrays.setAll(arguments, i -> HeapRoom.copy(request, i));
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
-        NameFilter readable = rights.readableKeys();
+        NameFilter readable = command.fullName().equals("ft._list") ? rights.readableKeys() : rights.queryableKeys();
         ClientSearch search = new ClientSearch(arguments, readable, session::isConnected, shards, statistics, share);
         Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {

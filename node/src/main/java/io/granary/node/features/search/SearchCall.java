@@ -61,6 +61,11 @@ final class SearchCall extends SlotCall {
     }
 
     @Override
+    public NameFilter queryableKeys() {
+        return readable;
+    }
+
+    @Override
     public void pause(Progress progress) {
         if (isOver(clock, stepsEndNanos)) {
             progress.close();

@@ -111,7 +111,7 @@ public final class LabelQueries implements NodeFeature {
     private void answer(NodeCall call, LabelQuery.Kind kind) {
         LabelQuery query = new LabelQuery(kind, call.request());
         int database = call.database();
-        NameFilter readable = call.readableKeys();
+        NameFilter readable = call.queryableKeys();
         boolean distributed = keyspace.numbers().areDistributed(database);
         if (call.inTransaction()) {
             if (distributed) {

@@ -87,6 +87,7 @@ public final class ReplicaCommands {
                         .system()
                         .flags(ADMIN, NOSCRIPT, LOADING, STALE, ALLOW_BUSY),
                 Command.of("ROLE", "", this::role).group(Group.SERVER)
+                        .reach(Reach.REQUEST)
                         .doc("2.8.12", "O(1)", "Returns the replication role.")
                         .flags(NOSCRIPT, LOADING, STALE, FAST)
                         .categories(AclCategory.ADMIN, AclCategory.DANGEROUS),

@@ -75,6 +75,19 @@ class TenantSearchTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{t}"})
+    void aSelectorWithoutSearchCommandsGrantsNoIndex(String tag) throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1);
+                Tenant shop = Tenant.at(cluster.node(0).port(), "shop", "~shop:* (~book:* +hset)")) {
+            shop.prepare(with(tag, "FT.CREATE #books PREFIX 1 book:# SCHEMA t TEXT", "FT.DICTADD book:#words novel"));
+            shop.run(with(tag, "FT.CREATE #mine PREFIX 1 shop:# SCHEMA t TEXT"));
+            shop.isRefused(with(tag, "FT.CREATE #spy PREFIX 1 book:# SCHEMA t TEXT", "FT.SEARCH #books *", "FT.DICTDUMP book:#words",
+                    "FT.SPELLCHECK #mine novem TERMS INCLUDE book:#words"));
+            assertThat(shop.texts("FT._LIST")).containsExactlyInAnyOrder(tag + "mine", tag + "books");
+        }
+    }
+
     @Test
     @Tag("system")
     void theStandalonePortIsolatesTenantsAtANodeThatForwards() throws IOException {
