@@ -56,9 +56,13 @@ public final class Databases {
         return withKeys(node).stream().sorted(Comparator.reverseOrder()).toList();
     }
 
-    /** How many keys all databases have, by a node's answer to INFO. */
+    /**
+     * How many keys all databases have, by a node's answer to INFO. Granary reports 0 for a database whose keys the user may not count.
+     * Such a database counts as one key, so that no tool takes the node for empty.
+     */
     public static long keys(InfoText info) {
-        return withKeys(info).stream().mapToLong(database -> keys(info, database)).sum();
+        long least = info.text("granary_version").isEmpty() ? 0 : 1;
+        return withKeys(info).stream().mapToLong(database -> Math.max(least, keys(info, database))).sum();
     }
 
     public static long keys(InfoText info, int database) {

@@ -110,7 +110,12 @@ public final class Joining {
         NodeReport member = survey.primaries().getFirst();
         Frame dump;
         try {
-            if (links.call(member, "FUNCTION", "LIST").items().isEmpty()) {
+            int shown = links.call(member, "FUNCTION", "LIST", "WITHCODE").items().size();
+            if (shown < member.info().number("number_of_libraries")) {
+                throw new IOException("node " + member.address() + " hides function libraries from this user, so " + newcomer.address()
+                        + " would not get them; add the selector (+function ~*) to the user");
+            }
+            if (shown == 0) {
                 return false;
             }
             dump = links.call(member, "FUNCTION", "DUMP");

@@ -94,6 +94,10 @@ final class ImportCommand implements Callable<Integer> {
             if (importing.info().text("cluster_enabled").equals("1")) {
                 throw new IOException(source + " is a node of a cluster; import takes from a server without cluster mode");
             }
+            if (importing.missesData()) {
+                throw new IOException("the user may not read all keys of " + source + ", which hides the other keys, libraries and indexes"
+                        + "; nothing was changed. Use a user with ~* in all databases");
+            }
             importing.requireRoom();
             if (standaloneServer > 0) {
                 ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);

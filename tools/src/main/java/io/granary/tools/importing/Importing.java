@@ -99,6 +99,11 @@ public final class Importing implements AutoCloseable {
         return source.info();
     }
 
+    /** Whether the user may read only a part of the server's data, so that an import would miss the rest. */
+    public boolean missesData() throws IOException {
+        return source.hidesData();
+    }
+
     /** How many keys the server has in all databases. */
     public long size() {
         return Databases.keys(info());

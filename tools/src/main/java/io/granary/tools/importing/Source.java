@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The server whose keys are imported. For one thread. */
@@ -28,6 +29,8 @@ final class Source implements AutoCloseable {
     private static final long NO_EXPIRY = -1;
     /** The first version of Redis that can delete large values in the background. */
     private static final int UNLINK_SINCE = 4;
+    /** The default number of databases. */
+    private static final int PROBED_DATABASES = 16;
 
     private final Connection connection;
     private final Payloads payloads;
@@ -67,6 +70,23 @@ final class Source implements AutoCloseable {
     /** Null if the server keeps its keys. */
     @Nullable UnfinishedKeys unfinished() {
         return unfinished;
+    }
+
+    /**
+     * Whether the server hides keys, libraries or indexes from the user. Granary omits them from its lists without an error, so this asks
+     * in each database for a random name, which only a pattern for all keys matches.
+     */
+    boolean hidesData() throws IOException {
+        if (info.text("granary_version").isEmpty()) {
+            return false;
+        }
+        Object[] probe = {"PTTL", UUID.randomUUID().toString()};
+        List<Object[]> commands = new ArrayList<>();
+        for (int database = PROBED_DATABASES - 1; database >= 0; database--) {
+            commands.add(new Object[] {"SELECT", database});
+            commands.add(probe);
+        }
+        return connection.callAll(commands).stream().anyMatch(reply -> reply instanceof ErrorFrame error && error.code().equals("NOPERM"));
     }
 
     /** The databases that have keys, with the numbers of keys. */
