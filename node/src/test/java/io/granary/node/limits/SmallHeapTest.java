@@ -178,7 +178,7 @@ final class SmallHeapTest {
     private static String popInTransaction(Connection client, long count) {
         reply(client, words("RPUSH queue", each(count, _ -> text(234))));
         reply(client, "MULTI");
-        assertThat(firstError(client, (int) count, _ -> words("LPOP queue"))).isEmpty();
+        assertThat(firstError(client, count, _ -> words("LPOP queue"))).isEmpty();
         Frame last = reply(client, "EXEC").items().getLast();
         // the next pop ends the records
         reply(client, "RPUSH", "queue", "last");

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.PrimitiveIterator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -56,7 +57,7 @@ public final class SharedPorts {
         }
         List<Integer> ports = free(
                 candidates(nodes.getFirst().address().port()), servers > 0 ? servers : Math.max(1, noted.size()), noted);
-        PrivateFiles.createDirectories(note.getParent());
+        PrivateFiles.createDirectories(Objects.requireNonNull(note.getParent()));
         PrivateFiles.write(note, (words(ports) + "\n").getBytes(StandardCharsets.UTF_8));
         return ports;
     }
