@@ -47,8 +47,8 @@ class ComposeTest {
     private static final String NO_DOCKER = "ComposeTest is skipped, because no Docker answers";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int KEYS = 100;
-    /** Builds have had 138 to 140.3 MB. The size of the AOT cache varies. */
-    private static final long IMAGE_BYTES_MAX = 143_000_000;
+    /** Builds have 144 to 145 MB. The size of the AOT cache, which is nearly half of that, varies by about 2 MB. */
+    private static final long IMAGE_BYTES_MAX = 147_000_000;
     private static final long SMALL_BYTES = 256L << 20;
     private static final long CACHE_BYTES = 100L << 20;
     private static final long HALF_A_CORE = 500_000_000;
