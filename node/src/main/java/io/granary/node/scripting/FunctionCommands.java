@@ -204,7 +204,7 @@ public final class FunctionCommands {
         } else if (request.is(1, "LOAD")) {
             LibraryRights.requireLoad(rights, functions.load(code(request, rights), functions.current(), true, true));
         } else if (request.is(1, "RESTORE")) {
-            restored(request, rights);
+            restored(request, rights, true);
         }
     }
 
@@ -286,7 +286,7 @@ public final class FunctionCommands {
         if (!List.of("FLUSH", "APPEND", "REPLACE").contains(policy)) {
             throw Errors.err("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        FunctionLibraries restored = restored(call.request(), call);
+        FunctionLibraries restored = restored(call.request(), call, !call.caller().trusted());
         restored.all().forEach(library -> requireLoadable(call, library));
         Set<String> names = names(restored);
         if (policy.equals("FLUSH")) {
@@ -307,11 +307,11 @@ public final class FunctionCommands {
     }
 
     /** The libraries in a request of FUNCTION RESTORE. */
-    private FunctionLibraries restored(Request request, KeyRights rights) {
+    private FunctionLibraries restored(Request request, KeyRights rights, boolean limited) {
         if (request.count() > 3 && request.is(3, "FLUSH")) {
             LibraryRights.requireAll(rights);
         }
-        FunctionLibraries restored = functions.loadAll(codes(request));
+        FunctionLibraries restored = functions.loadAll(codes(request), limited);
         restored.all().forEach(library -> LibraryRights.requireLoad(rights, library));
         return restored;
     }

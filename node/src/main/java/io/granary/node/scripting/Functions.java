@@ -107,10 +107,10 @@ public final class Functions implements FunctionStore {
     }
 
     /** Loads a set of libraries from their codes. */
-    FunctionLibraries loadAll(List<byte[]> codes) {
+    FunctionLibraries loadAll(List<byte[]> codes, boolean limited) {
         FunctionLibraries libraries = new FunctionLibraries();
         for (byte[] code : codes) {
-            libraries.put(load(LuaString.of(code), libraries, false, false));
+            libraries.put(load(LuaString.of(code), libraries, false, limited));
         }
         return libraries;
     }

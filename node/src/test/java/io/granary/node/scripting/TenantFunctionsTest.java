@@ -7,9 +7,13 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.Tenant;
 import io.granary.node.kit.TestNode;
+import io.granary.persistence.rdb.FunctionsPayload;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -37,6 +41,16 @@ class TenantFunctionsTest {
         List<byte[]> request = new ArrayList<>(ClusterConnection.request("FUNCTION", "RESTORE", policy));
         request.add(2, ((Frame.Bulk) payload).bytes());
         return client.ask(request);
+    }
+
+    @Test
+    @Tag("system")
+    void aRestoredLibraryCannotStallTheNode() {
+        try (TestNode node = TestNode.start(); Connection client = node.connect(); Arena arena = Arena.ofConfined()) {
+            byte[] endless = "#!lua name=shop\nwhile true do end".getBytes(StandardCharsets.US_ASCII);
+            byte[] payload = FunctionsPayload.of(List.of(endless), false, arena).toArray(ValueLayout.JAVA_BYTE);
+            assertThat(restore(client, new Frame.Bulk(payload), "APPEND").text()).contains("FUNCTION LOAD timeout");
+        }
     }
 
     private static void assertIsolation(Tenant shop) {
