@@ -7,6 +7,7 @@ import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.OperatorRequest;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
@@ -24,7 +25,10 @@ import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 
@@ -206,16 +210,28 @@ public final class ClusterSlotsCommands {
         if (!Slot.isValid(slot) || count < 0) {
             throw Errors.err("Invalid slot or number of keys");
         }
-        NameFilter readable = call.readableKeys();
-        if (readable.isAll() || isInTransit((int) slot)) {
+        // the slot may have keys of other databases, in which the user has other rights
+        Map<Integer, NameFilter> filters = new HashMap<>();
+        Function<SlotStore, NameFilter> readable = store -> filters.computeIfAbsent(store.database(), ((NodeCall) call)::readableKeysIn);
+        if (isInTransit((int) slot) || mayReadAll(call, (int) slot, readable)) {
             replyFirstKeys(call, (int) slot, count, readable);
         } else {
             replyReadableKeys(call, (int) slot, count, readable);
         }
     }
 
+    private boolean mayReadAll(SlotCall call, int slot, Function<SlotStore, NameFilter> readable) {
+        StripeLock lock = call.keyspace().lock(slot);
+        lock.lock();
+        try {
+            return stores(call, slot).stream().map(readable).allMatch(NameFilter::isAll);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Skips no key, but refuses if the user may not read one. A tool hands a slot over when the list is empty. */
-    private void replyFirstKeys(SlotCall call, int slot, long count, NameFilter readable) {
+    private void replyFirstKeys(SlotCall call, int slot, long count, Function<SlotStore, NameFilter> readable) {
         StripeLock lock = call.keyspace().lock(slot);
         lock.lock();
         try {
@@ -229,10 +245,10 @@ public final class ClusterSlotsCommands {
                 List<SlotStore> before = stores.subList(0, i);
                 records[i] = records(store, (int) Math.min(count - keys, store.size()), record -> isListed(before, store, record, markers));
                 keys += records[i].length;
-                hidden |= !Arrays.stream(records[i]).allMatch(record -> matches(readable, store, record));
+                hidden |= !Arrays.stream(records[i]).allMatch(record -> matches(readable.apply(store), store, record));
             }
             List<byte[]> queues = emptiedQueues(call, slot).stream().limit(count - keys).toList();
-            if (hidden || !queues.stream().allMatch(readable::matches)) {
+            if (hidden || !stores.stream().map(readable).allMatch(filter -> queues.stream().allMatch(filter::matches))) {
                 throw call.denied("*", "all keys of a slot that is migrating or belongs to another shard");
             }
             long mark = call.reply().buffer().mark();
@@ -248,11 +264,12 @@ public final class ClusterSlotsCommands {
         }
     }
 
-    private void replyReadableKeys(SlotCall call, int slot, long count, NameFilter readable) {
+    private void replyReadableKeys(SlotCall call, int slot, long count, Function<SlotStore, NameFilter> readable) {
         long mark = call.reply().buffer().mark();
         SlotWalk walk = new SlotWalk(slot);
         SlotWalk.Visitor visitor = (before, store, record) -> {
-            boolean listed = walk.accepted() < count && matches(readable, store, record) && isListed(before, store, record, false);
+            boolean listed = walk.accepted() < count && matches(readable.apply(store), store, record)
+                    && isListed(before, store, record, false);
             if (listed) {
                 replyKey(call.reply(), store, record);
             }

@@ -321,6 +321,11 @@ public class NodeCall extends SlotCall {
         return permissions.names(caller, request(), Visibility::readableKeys);
     }
 
+    /** As {@link #readableKeys}, in a database that need not be the selected one. */
+    public NameFilter readableKeysIn(int database) {
+        return permissions.namesIn(keyspace().numbers().forClients(database), caller, request(), Visibility::readableKeys);
+    }
+
     @Override
     public NameFilter queryableKeys() {
         return permissions.names(caller, request(), Visibility::queryableKeys);

@@ -148,6 +148,18 @@ class TenantRepliesTest {
     }
 
     @Test
+    void aSlotInTransitShowsNoKeyOfAForbiddenDatabase() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-databases", "2");
+                Connection client = Connection.to(cluster.node(0).port())) {
+            int slot = ClusterConnection.slotOf("b");
+            Stream.of("SELECT 1", "SET other:{b} 1", "SELECT 0", "ACL SETUSER ann on >pw +@all ~* db=0",
+                            "CLUSTER SETSLOT " + slot + " MIGRATING " + cluster.node(1).id().hex(), "AUTH ann pw")
+                    .forEach(request -> assertThat(ask(client, request).text()).isEqualTo("OK"));
+            assertThat(client.cli("CLUSTER", "GETKEYSINSLOT", Integer.toString(slot), "10")).contains("NOPERM");
+        }
+    }
+
+    @Test
     void aSelectorWithoutKeysDoesNotMakeATenantAnOperator() {
         ask(operator, "ACL SETROLE acme ~a:* +@read");
         ask(operator, "ACL SETROLE connects +@connection");
