@@ -42,7 +42,8 @@ final class VotersCommandTest {
             soon(() -> others.stream().anyMatch(VotersCommandTest::takesAWrite));
             first.stop();
             EmbeddedNode winner = others.stream().filter(node -> node.view().isMine(0)).findAny().orElseThrow();
-            assertThat(ids(winner, "silent")).contains(ids.getFirst());
+            // a paused node resumes before it stops, and a pong in that moment clears its FAIL
+            soon(() -> ids(winner, "silent").contains(ids.getFirst()));
 
             others.stream().filter(node -> node != winner).forEach(EmbeddedNode::stop);
             soon(() -> cli(winner, "PROBLEMS").contains("reaches only 1 of 3 voters"));
