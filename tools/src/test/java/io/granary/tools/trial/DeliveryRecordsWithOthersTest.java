@@ -92,7 +92,8 @@ class DeliveryRecordsWithOthersTest {
         primary.ask("LPUSH", "jobs", "a", "b");
         awaitQueueAlone(replica, 5);
         if (!name.equals("last release")) {
-            assertThat(replica.ask("INFO", "commandstats")).contains("cmdstat_lpop").doesNotContain("lpushx");
+            // the primary's file needs the record, whose request has no effect here
+            assertThat(replica.ask("INFO", "commandstats")).contains("cmdstat_lpop", "cmdstat_lpushx");
             assertThat(replica.folder().resolve("dump.rdb")).content(StandardCharsets.ISO_8859_1).doesNotContain("granary-delivery");
         }
 
