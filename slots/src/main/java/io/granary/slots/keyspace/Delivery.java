@@ -1,6 +1,7 @@
 package io.granary.slots.keyspace;
 
-import java.util.concurrent.atomic.AtomicLongFieldUpdater;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 
 /**
  * The record of a pop whose reply may not have reached its client. It keeps the elements, so that they can return to their queue. Any
@@ -18,7 +19,15 @@ public final class Delivery {
     }
 
     private static final long REVOKED = -1;
-    private static final AtomicLongFieldUpdater<Delivery> SENT_MS = AtomicLongFieldUpdater.newUpdater(Delivery.class, "sentMs");
+    private static final VarHandle SENT_MS;
+
+    static {
+        try {
+            SENT_MS = MethodHandles.lookup().findVarHandle(Delivery.class, "sentMs", long.class);
+        } catch (ReflectiveOperationException e) {
+            throw new ExceptionInInitializerError(e);
+        }
+    }
 
     private final Deliveries.OfSlot owner;
     private final long id;
@@ -93,12 +102,12 @@ public final class Delivery {
 
     /** Notes that the reply leaves now. Returns false if it must not, because it was {@linkplain #revoke revoked}. */
     public boolean send(long nowMs) {
-        return SENT_MS.compareAndSet(this, 0, Math.max(1, nowMs));
+        return SENT_MS.compareAndSet(this, 0L, Math.max(1, nowMs));
     }
 
     /** Lets the elements return, unless the reply has left. */
     public void revoke() {
-        if (SENT_MS.compareAndSet(this, 0, REVOKED)) {
+        if (SENT_MS.compareAndSet(this, 0L, REVOKED)) {
             end(false);
         }
     }
