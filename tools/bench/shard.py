@@ -10,7 +10,7 @@ from workloads import SCRIPTS
 
 NAME, PASSWORD = "app", "password"
 LOGIN = f"AUTH {NAME} {PASSWORD}"
-USER, RIGHTS = f"ACL SETUSER {NAME} on >{PASSWORD} &* +@all", "-@admin ~cache:* ~app:*"
+USER, RIGHTS = f"ACL SETUSER {NAME} on >{PASSWORD} &* +@all", "-@admin +flushall ~cache:* ~app:*"
 LIMIT = ["--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"]
 CLUSTER = ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"]
 # The ports of a shard, counted from the primary's.
