@@ -1,6 +1,7 @@
 package io.granary.node.embedded;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.process.StartFailure;
 import io.granary.persistence.disk.PrivateFiles;
@@ -175,11 +176,6 @@ public final class EmbeddedCluster implements AutoCloseable {
                     .allMatch(list -> list.isNamed() && !list.isChanging()), "not all nodes know the voters");
         }
         awaitOk();
-        for (int i = primaries; i < nodes.size() && !plan.isWitness(i); i++) {
-            EmbeddedNode replica = nodes.get(i);
-            EmbeddedNode primary = nodes.get(i % primaries);
-            await(() -> !replica.awaitsWriteQuorumOf(primary), "not all replicas can take over");
-        }
         await(() -> nodes.stream().allMatch(EmbeddedNode::hasAgreed), "not all nodes have the same shared state");
     }
 
@@ -191,9 +187,16 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until every node runs, knows all others and serves clients, and all replicas are in sync with their primaries. */
+    /** Waits until every node runs, knows all others and serves clients, and all replicas are in sync and can be elected. */
     public void awaitOk() {
         await(this::isOk, NOT_OK);
+        await(() -> nodes.stream().allMatch(this::canTakeOver), "not all replicas can take over");
+    }
+
+    /** True for a node that is no replica. */
+    private boolean canTakeOver(EmbeddedNode node) {
+        NodeId primary = node.view().myself().primary();
+        return nodes.stream().filter(other -> other.id().equals(primary)).noneMatch(node::awaitsWriteQuorumOf);
     }
 
     private boolean isOk() {
