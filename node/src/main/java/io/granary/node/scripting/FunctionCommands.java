@@ -202,9 +202,9 @@ public final class FunctionCommands {
         if (request.is(1, "DELETE")) {
             LibraryRights.requireChange(rights, request.toText(2));
         } else if (request.is(1, "LOAD")) {
-            LibraryRights.requireLoad(rights, functions.load(code(request, rights), functions.current(), true, true));
+            LibraryRights.requireLoad(rights, functions.load(code(request, rights), functions.current(), true, LoadTime.NEW));
         } else if (request.is(1, "RESTORE")) {
-            restored(request, rights, true);
+            restored(request, rights, LoadTime.RESTORED);
         }
     }
 
@@ -227,7 +227,7 @@ public final class FunctionCommands {
         FunctionLibraries current = functions.current();
         LuaString text = code(call.request(), call);
         boolean known = mayHave(call, FunctionLibrary.name(text), text);
-        FunctionLibrary library = functions.load(text, current, code > 2 || known, !call.caller().trusted());
+        FunctionLibrary library = functions.load(text, current, code > 2 || known, limit(call, LoadTime.NEW));
         LibraryRights.requireLoad(call, library);
         requireLoadable(call, library);
         current.put(library);
@@ -237,6 +237,10 @@ public final class FunctionCommands {
             call.rewrite(4).arg("FUNCTION").arg("LOAD").arg("REPLACE").arg(call.request(), code);
         }
         call.reply().bulk(library.name());
+    }
+
+    private static LoadTime limit(NodeCall call, LoadTime ofClients) {
+        return call.caller().trusted() ? LoadTime.UNLIMITED : ofClients;
     }
 
     /** Refuses a library that a replica would get and could not load. */
@@ -286,7 +290,7 @@ public final class FunctionCommands {
         if (!List.of("FLUSH", "APPEND", "REPLACE").contains(policy)) {
             throw Errors.err("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        FunctionLibraries restored = restored(call.request(), call, !call.caller().trusted());
+        FunctionLibraries restored = restored(call.request(), call, limit(call, LoadTime.RESTORED));
         restored.all().forEach(library -> requireLoadable(call, library));
         Set<String> names = names(restored);
         if (policy.equals("FLUSH")) {
@@ -307,11 +311,11 @@ public final class FunctionCommands {
     }
 
     /** The libraries in a request of FUNCTION RESTORE. */
-    private FunctionLibraries restored(Request request, KeyRights rights, boolean limited) {
+    private FunctionLibraries restored(Request request, KeyRights rights, LoadTime time) {
         if (request.count() > 3 && request.is(3, "FLUSH")) {
             LibraryRights.requireAll(rights);
         }
-        FunctionLibraries restored = functions.loadAll(codes(request), limited);
+        FunctionLibraries restored = functions.loadAll(codes(request), time);
         restored.all().forEach(library -> LibraryRights.requireLoad(rights, library));
         return restored;
     }

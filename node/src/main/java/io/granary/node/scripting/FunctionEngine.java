@@ -15,7 +15,6 @@ import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class FunctionEngine {
 
-    private static final long LOAD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     private static final String INDEX = "__index";
     private static final String[] ONLY_FOR_SCRIPTS = {"breakpoint", "debug", "replicate_commands"};
 
@@ -113,17 +111,16 @@ final class FunctionEngine {
     /**
      * Runs the code of a library.
      *
-     * @param limited whether a time limit applies; a library that a primary has loaded must not fail on its replicas
      * @throws CommandException with the reason if the code fails or registers nothing
      */
-    FunctionRegistration load(LuaString code, boolean limited) {
+    FunctionRegistration load(LuaString code, LoadTime time) {
         FunctionRegistration registered = new FunctionRegistration();
         Chunk chunk = FunctionLibrary.parse(code, memory, registered.reach());
-        long end = clock.nanos() + LOAD_NANOS_MAX;
+        long start = clock.nanos();
         registration = registered;
         switchTo(globalsOfLoading);
         host.watch(() -> {
-            if (limited && clock.nanos() - end > 0) {
+            if (time.isExceededAfter(clock.nanos() - start)) {
                 throw new LuaTermination("FUNCTION LOAD timeout");
             }
         }, false);

@@ -29,7 +29,7 @@ final class FunctionRunner {
         Map<String, LuaFunction> known = library.callbacks().get(this);
         if (known == null) {
             // the library was accepted, so a busy machine must not make its first call fail
-            known = engine.load(library.code(), false).callbacks();
+            known = engine.load(library.code(), LoadTime.UNLIMITED).callbacks();
             library.callbacks().put(this, known);
         }
         LuaFunction callback = Objects.requireNonNull(known.get(function.name()));

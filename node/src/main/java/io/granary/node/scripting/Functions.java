@@ -76,41 +76,40 @@ public final class Functions implements FunctionStore {
      *
      * @param beside the set to which the library will be added
      * @param replacing whether it may replace a library with the same name
-     * @param limited whether a time limit applies to its code
      * @throws CommandException with the reason if it cannot be loaded
      */
-    FunctionLibrary load(LuaString code, FunctionLibraries beside, boolean replacing, boolean limited) {
+    FunctionLibrary load(LuaString code, FunctionLibraries beside, boolean replacing, LoadTime time) {
         String name = FunctionLibrary.name(code);
         if (!replacing && beside.find(name) != null) {
             throw Errors.err("Library '" + name + "' already exists");
         }
         HeapRoom.requireWithin(HeapLimit.LIBRARY, code.length());
         requireRoom(beside.bytes() + code.length());
-        FunctionRegistration registered = limited ? newEngine().load(code, true) : loadAccepted(code);
+        FunctionRegistration registered = time == LoadTime.UNLIMITED ? loadAccepted(code) : newEngine().load(code, time);
         return new FunctionLibrary(name, code, registered.functions(), registered.reach(), registered.level(), new ConcurrentHashMap<>());
     }
 
     /** Runs code that a node has accepted. It has run on an event loop there, so it may need more stack than this thread has. */
     private FunctionRegistration loadAccepted(LuaString code) {
         try {
-            return newEngine().load(code, false);
+            return newEngine().load(code, LoadTime.UNLIMITED);
         } catch (CommandException refusal) {
             if (!refusal.text().contains("stack overflow")) {
                 throw refusal;
             }
         }
         try {
-            return CompletableFuture.supplyAsync(() -> newEngine().load(code, false), deepStack).join();
+            return CompletableFuture.supplyAsync(() -> newEngine().load(code, LoadTime.UNLIMITED), deepStack).join();
         } catch (CompletionException failure) {
             throw failure.getCause() instanceof CommandException refusal ? refusal : failure;
         }
     }
 
     /** Loads a set of libraries from their codes. */
-    FunctionLibraries loadAll(List<byte[]> codes, boolean limited) {
+    FunctionLibraries loadAll(List<byte[]> codes, LoadTime time) {
         FunctionLibraries libraries = new FunctionLibraries();
         for (byte[] code : codes) {
-            libraries.put(load(LuaString.of(code), libraries, false, limited));
+            libraries.put(load(LuaString.of(code), libraries, false, time));
         }
         return libraries;
     }
@@ -160,7 +159,7 @@ public final class Functions implements FunctionStore {
         @Override
         public void add(byte[] code) throws IOException {
             try {
-                loaded.put(load(LuaString.of(code), loaded, false, false));
+                loaded.put(load(LuaString.of(code), loaded, false, LoadTime.UNLIMITED));
             } catch (CommandException refusal) {
                 throw new IOException("a library of functions cannot be loaded: " + refusal.text(), refusal);
             }

@@ -109,7 +109,7 @@ public final class LibraryUpdate {
             library = present;
         } else {
             try {
-                library = functions.load(LuaString.of(code), loaded, false, false);
+                library = functions.load(LuaString.of(code), loaded, false, LoadTime.UNLIMITED);
             } catch (CommandException refusal) {
                 nodeLog.warning("The shared library '" + name + "' cannot be loaded on this node: " + refusal.text());
                 refusals.add("cannot load the shared library '" + name + "' (" + refusal.text() + ")");

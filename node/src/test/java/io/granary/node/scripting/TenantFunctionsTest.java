@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Stopwatch;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.Tenant;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -45,11 +47,13 @@ class TenantFunctionsTest {
 
     @Test
     @Tag("system")
-    void aRestoredLibraryCannotStallTheNode() {
+    void aRestoredLibraryHasFiveSecondsToLoad() {
         try (TestNode node = TestNode.start(); Connection client = node.connect(); Arena arena = Arena.ofConfined()) {
             byte[] endless = "#!lua name=shop\nwhile true do end".getBytes(StandardCharsets.US_ASCII);
             byte[] payload = FunctionsPayload.of(List.of(endless), false, arena).toArray(ValueLayout.JAVA_BYTE);
+            Stopwatch loading = Stopwatch.createStarted();
             assertThat(restore(client, new Frame.Bulk(payload), "APPEND").text()).contains("FUNCTION LOAD timeout");
+            assertThat(loading.elapsed()).isGreaterThan(Duration.ofSeconds(5));
         }
     }
 
