@@ -31,6 +31,11 @@ public final class SeriesEditor extends Series {
         return new SeriesEditor(new StoredWords(store, record, tree));
     }
 
+    /** Opens the series in a buffer. */
+    public static SeriesEditor of(NativeBytes buffer) {
+        return new SeriesEditor(new BufferedWords(buffer));
+    }
+
     /** Begins a series without samples in an empty buffer. */
     public static SeriesEditor create(NativeBytes buffer, SeriesOptions options, List<Label> labels) {
         BufferedWords words = new BufferedWords(buffer);
