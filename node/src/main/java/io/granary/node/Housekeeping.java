@@ -15,7 +15,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.fault.Faults;
 import io.granary.node.metrics.Rates;
 import io.granary.node.network.EventLoops;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.snapshot.Saves;
 import io.granary.node.system.Clock;
 import io.granary.node.waiting.BlockedRequests;
@@ -100,7 +100,7 @@ final class Housekeeping {
     /** Whether there is work that may not wait for a second, although no client sends requests. */
     private boolean isUrgent() {
         return goesOn || condition.paused() || condition.awaitsData() || condition.scriptsBusy() || saves.isDueWithin(EventLoops.REST_MS)
-                || condition.budget().pressure().reaches(MemoryPressure.SHORT)
+                || condition.budget().pressure().stops(MemoryConsumer.REQUEST)
                 || blocked.isDueBy(clock.unixMs() + EventLoops.REST_MS) || condition.expiresActively() && expires();
     }
 

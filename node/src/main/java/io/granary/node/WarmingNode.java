@@ -5,6 +5,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -88,6 +89,6 @@ final class WarmingNode implements Server, WarmUp.RealNode {
 
     @Override
     public boolean hasFreeMemory(long bytes) {
-        return base.condition().budget().tryReclaim(bytes);
+        return base.condition().budget().tryReclaim(MemoryConsumer.BACKGROUND, bytes);
     }
 }

@@ -8,6 +8,7 @@ import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.StartFailure;
 import io.granary.node.replication.Replication;
@@ -276,7 +277,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         if (aof != null && condition.replica()) {
             long waiting = aof.writer().unwrittenBytes();
             // the writer may get on meanwhile, so the limit is well below the bytes that wait
-            aof.limit(condition.budget().mustGiveWay(MemoryPart.LOG, waiting) ? waiting / 2 : settings.waitingBytesMax());
+            aof.limit(condition.budget().request(MemoryPart.LOG, waiting) == Grant.NEVER ? waiting / 2 : settings.waitingBytesMax());
         }
         if (state.phase() == Phase.ENDING || state.enabled() != (aof != null)) {
             soon(this::follow);

@@ -3,9 +3,10 @@ package io.granary.node.client;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.slots.memory.AllocationGate;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,18 +59,17 @@ final class ClientEviction {
      */
     boolean refusesRequest(ClientSession session, long bytes, NodeLog log) {
         SessionInput input = session.input();
-        if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(input.copiesOfRequest() * bytes)) {
+        if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || request(input.copiesOfRequest() * bytes) == Grant.NOW) {
             return false;
         }
         boolean deletes = input.awaitsDeletion();
-        if (deletes && (input.spill() || bytes <= AllocationGate.LARGE_BYTES || !budget.refuses(bytes))) {
+        if (deletes && (input.spill() || bytes <= AllocationGate.LARGE_BYTES || request(bytes) == Grant.NOW)) {
             return false;
         }
         long copies = deletes ? 1 : input.copiesOfRequest();
         long announcedBytes = bytes + input.missingBytes();
-        if (copies * announcedBytes > budget.roomBytes() + budget.claims().releasableBytes()) {
-            budget.report().noteRefusal();
-        } else if (session.suspension().awaitMemory(budget.claims(), copies * Math.min(announcedBytes, 2 * bytes), 0, Set.of())) {
+        if (request(copies * announcedBytes) != Grant.NEVER
+                && session.suspension().awaitMemory(budget.claims(), copies * Math.min(announcedBytes, 2 * bytes), 0, Set.of())) {
             return false;
         }
         log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.report().shortage() + ": "
@@ -77,9 +77,13 @@ final class ClientEviction {
         return true;
     }
 
+    private Grant request(long bytes) {
+        return budget.request(MemoryConsumer.REQUEST, bytes);
+    }
+
     /** Whether the process has used up even its reserve, and has no memory for a connection beside so many others. */
     boolean refusesConnection(int connections) {
-        return connections >= ASSURED_CONNECTIONS && budget.refuses(-budget.limit().reserveBytes());
+        return connections >= ASSURED_CONNECTIONS && budget.request(MemoryConsumer.UNCLAIMED, 0) == Grant.NEVER;
     }
 
     /** As {@link #evict}, if socket buffers have grown into the reserve. A scan costs a system call for each client. */
@@ -95,7 +99,7 @@ final class ClientEviction {
     }
 
     private boolean areSocketsTooFull() {
-        return budget.isLimited() && budget.measuredPressure().reaches(MemoryPressure.SHORT)
+        return budget.isLimited() && budget.measuredPressure().stops(MemoryConsumer.BACKLOG)
                 && budget.ledger().socketBytes() > budget.limit().keptBytes();
     }
 
@@ -104,7 +108,7 @@ final class ClientEviction {
     }
 
     boolean isLowOnMemory() {
-        return budget.measuredPressure().reaches(MemoryPressure.LOW);
+        return budget.measuredPressure().stops(MemoryConsumer.SPARE);
     }
 
     /** Whether a client has to go because its own buffers exceed the limit for all clients. The caller closes the connection. */
@@ -122,7 +126,7 @@ final class ClientEviction {
             return false;
         }
         long inMemory = bytes - session.profile().spilledBytes();
-        if (!refusable && inMemory > MemoryBudget.SMALL_BYTES && mustGiveWay(inMemory)) {
+        if (!refusable && inMemory > MemoryBudget.SMALL_BYTES && isShed(inMemory)) {
             tellOfProcess(session, inMemory, log);
             return true;
         }
@@ -135,7 +139,7 @@ final class ClientEviction {
      */
     boolean evictsInBurst(ClientSession session, NodeLog log) {
         long grown = budget.isLimited() && !stays(session) ? session.input().growthOfBuffers() : 0;
-        if (grown <= 0 || !mustGiveWay(session.bufferBytes() - session.profile().spilledBytes())) {
+        if (grown <= 0 || !isShed(session.bufferBytes() - session.profile().spilledBytes())) {
             return false;
         }
         tellOfProcess(session, session.bufferBytes(), log);
@@ -143,21 +147,22 @@ final class ClientEviction {
     }
 
     /** A client with small buffers stays as long as possible, because {@link #evict} may find larger ones. */
-    private boolean mustGiveWay(long bytes) {
-        return budget.isLimited() && budget.mustGiveWay(MemoryPart.CLIENTS, Math.max(bytes, budget.ledger().bytes(MemoryPart.CLIENTS)))
-                && (bytes > MemoryBudget.SMALL_BYTES || budget.pressure() == MemoryPressure.FULL);
+    private boolean isShed(long bytes) {
+        return budget.isLimited()
+                && budget.request(MemoryPart.CLIENTS, Math.max(bytes, budget.ledger().bytes(MemoryPart.CLIENTS))) == Grant.NEVER
+                && (bytes > MemoryBudget.SMALL_BYTES || budget.pressure().stops(MemoryConsumer.DATA));
     }
 
     /** How much clients may keep of so many bytes. They free more than is missing, so that the shortage does not return at once. */
     private long allowedOf(long bytes) {
-        return !budget.mustGiveWay(MemoryPart.CLIENTS, bytes) ? bytes
+        return budget.request(MemoryPart.CLIENTS, bytes) != Grant.NEVER ? bytes
                 : Math.max(budget.limit().keptBytes(), bytes + Math.min(0, budget.roomBytes()) - 2 * budget.limit().keptBytes());
     }
 
     /** Closes connections until the others keep to the limit, and fit into the process. From any thread. */
     void evict(Collection<ClientSession> sessions, NodeLog log) {
         long configured = bytesMax();
-        if (configured == NO_LIMIT && !budget.pressure().reaches(MemoryPressure.SHORT)) {
+        if (configured == NO_LIMIT && !budget.pressure().stops(MemoryConsumer.BACKLOG)) {
             return;
         }
         List<Candidate> candidates = new ArrayList<>();

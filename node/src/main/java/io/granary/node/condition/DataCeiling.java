@@ -1,6 +1,7 @@
 package io.granary.node.condition;
 
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPressure;
 import io.granary.slots.command.CommandException;
 import java.util.concurrent.TimeUnit;
@@ -73,7 +74,7 @@ final class DataCeiling {
 
     /** Whether no write may add data, however few they are. */
     boolean isClosed() {
-        return bytes != Long.MAX_VALUE && budget.pressure() == MemoryPressure.FULL;
+        return bytes != Long.MAX_VALUE && budget.pressure().stops(MemoryConsumer.DATA);
     }
 
     /** Whether it {@link #isClosed}, although the buffers have had the time to give way. */
@@ -83,6 +84,6 @@ final class DataCeiling {
 
     /** Whether it {@link #isClosed}, but may open in a moment. */
     boolean stallsWrites() {
-        return isClosed() && budget.recount() == MemoryPressure.FULL && budget.pressureNanos() < stallNanos;
+        return isClosed() && budget.recount().stops(MemoryConsumer.DATA) && budget.pressureNanos() < stallNanos;
     }
 }

@@ -10,7 +10,7 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.MemoryBudget;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Keyspace;
@@ -97,9 +97,9 @@ public final class ProcessProblems implements ProblemSource {
         if (lostAtomicity != null) {
             report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, lostAtomicity).fact("limit-bytes", budget.limit().bytes()));
         }
-        boolean exhausted = budget.pressure().reaches(MemoryPressure.SHORT);
+        boolean exhausted = budget.pressure().stops(MemoryConsumer.REQUEST);
         if (exhausted || budget.report().hasRefusedLately()) {
-            String cause = condition.replica() && budget.pressure() == MemoryPressure.FULL
+            String cause = condition.replica() && budget.pressure().stops(MemoryConsumer.DATA)
                     ? "takes no changes from its primary, because it has "
                     : exhausted ? "has no memory for large requests and buffers, because it has "
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";

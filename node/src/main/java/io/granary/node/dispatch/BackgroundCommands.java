@@ -7,6 +7,8 @@ import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.TrustedCaller;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.metrics.LoopStatistics;
+import io.granary.node.process.Grant;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -174,12 +176,12 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
 
     /** Whether the process has memory for temporary buffers of this size. */
     public boolean hasMemoryForBuffers(long bytes) {
-        return services.condition().budget().roomBytes() >= bytes;
+        return requestMemory(MemoryConsumer.BACKGROUND, bytes) == Grant.NOW;
     }
 
-    /** As {@link #hasMemoryForBuffers}, for work that has to finish. It may take the reserve. */
-    boolean hasReserveFor(long bytes) {
-        return !services.condition().budget().refusesReserve(bytes);
+    /** Decides whether the process has memory for temporary buffers of this size. */
+    public Grant requestMemory(MemoryConsumer consumer, long bytes) {
+        return services.condition().budget().request(consumer, bytes);
     }
 
     /** Whether the data can grow by so many bytes without an eviction. */

@@ -1,7 +1,9 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.condition.MemoryGuard;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -28,15 +30,14 @@ final class GrowthAllowance {
 
     /** Whether such a request has to be refused. */
     boolean isExhausted() {
-        long marginBytes = budget.limit().keptBytes();
-        if (budget.knownRoomBytes() >= marginBytes || guard.freeBytes(0) >= 0) {
+        if (budget.knownRoomBytes(MemoryConsumer.WRITE) >= 0 || guard.freeBytes(0) >= 0) {
             if (dataBytesMax.get() != NONE) {
                 dataBytesMax.set(NONE);
             }
             return false;
         }
         long dataBytes = keyspace.usedMemory();
-        dataBytesMax.compareAndSet(NONE, dataBytes + marginBytes / 2);
-        return dataBytes > dataBytesMax.get() && budget.refuses(marginBytes);
+        dataBytesMax.compareAndSet(NONE, dataBytes + budget.limit().keptBytes() / 2);
+        return dataBytes > dataBytesMax.get() && budget.request(MemoryConsumer.WRITE, 0) != Grant.NOW;
     }
 }

@@ -1,5 +1,7 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.process.Grant;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.PoppedElements;
@@ -32,7 +34,7 @@ final class Requeuing {
             return true;
         }
         long bytes = elements.encoded().byteSize();
-        if (bytes >= AllocationGate.LARGE_BYTES && !commands.hasReserveFor(COPIES * bytes)) {
+        if (bytes >= AllocationGate.LARGE_BYTES && commands.requestMemory(MemoryConsumer.ATOMIC, COPIES * bytes) != Grant.NOW) {
             return false;
         }
         for (MemorySegment batch : elements.batches().reversed()) {

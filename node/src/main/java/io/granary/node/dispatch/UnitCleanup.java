@@ -1,8 +1,8 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.keyspace.Keyspace;
@@ -42,7 +42,7 @@ final class UnitCleanup {
 
     /** Runs between two commands, and may move any record. Only a unit that has taken many pages waits or compacts. */
     void beforeWrite(Command<?> command) {
-        if (command.is(CommandFlag.DENYOOM) && keyspace.hasRemovedTrees() && budget.recount().reaches(MemoryPressure.SHORT)) {
+        if (command.is(CommandFlag.DENYOOM) && keyspace.hasRemovedTrees() && budget.recount().stops(MemoryConsumer.REQUEST)) {
             freeRemoved();
         }
         long pageBytes = keyspace.memory().pageBytes();

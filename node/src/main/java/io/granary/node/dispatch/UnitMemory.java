@@ -1,7 +1,9 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.client.ClientSession;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryLedger;
 import io.granary.node.process.MemoryMeter.Refusal;
 import io.granary.node.process.MemoryPart;
@@ -375,7 +377,8 @@ public final class UnitMemory extends AllocationGate {
 
     /** Whether the effects, with their later copy in the log, are about to use up the reserve, which would end the script. */
     private boolean outgrowsLog(long neededBytes) {
-        return call.effects().bytes() > LARGE_BYTES && budget.refusesReserve(neededBytes + unseenBytes() + LARGE_BYTES);
+        return call.effects().bytes() > LARGE_BYTES
+                && budget.request(MemoryConsumer.ATOMIC, neededBytes + unseenBytes() + LARGE_BYTES) != Grant.NOW;
     }
 
     /**
@@ -474,7 +477,8 @@ public final class UnitMemory extends AllocationGate {
         }
         dirty = true;
         grantedPartBytes = bytes + STEP_BYTES;
-        return !budget.refuses(marginBytes() + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT));
+        long neededBytes = LARGE_BYTES + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT);
+        return budget.request(MemoryConsumer.WRITE, neededBytes) == Grant.NOW;
     }
 
     /**
@@ -532,7 +536,7 @@ public final class UnitMemory extends AllocationGate {
         if (budget.roomBytes() < all) {
             cleanup.releasePages();
         }
-        return !(wrote ? outgrowsReserve(all) : budget.refuses(all - reservedBytes));
+        return wrote ? !outgrowsReserve(all) : budget.request(MemoryConsumer.REQUEST, all - reservedBytes) == Grant.NOW;
     }
 
     /** Garbage must not end a unit halfway. */
@@ -552,11 +556,12 @@ public final class UnitMemory extends AllocationGate {
     /** The buffers of other consumers do not count against the unit, because they give way afterwards. */
     private boolean outgrowsReserve(long bytes) {
         // the last resort: a GC pause under the unit's locks is better than an end halfway because of garbage
-        boolean usedUp = budget.refusesReserve(bytes) && !budget.tryReclaim(bytes - usableReserveBytes());
+        boolean usedUp = budget.request(MemoryConsumer.ATOMIC, bytes) != Grant.NOW && !budget.tryReclaim(MemoryConsumer.ATOMIC, bytes);
         long nowBytes = budget.ledger().unyieldingBytes();
         baseBytes = baseBytes == 0 ? nowBytes : baseBytes;
         // consumers ask a little ahead of their need
-        return usedUp && (nowBytes - baseBytes + bytes > budget.limit().unitBytes() + 2 * STEP_BYTES || budget.refusesShare(bytes));
+        return usedUp && (nowBytes - baseBytes + bytes > budget.limit().unitBytes() + 2 * STEP_BYTES
+                || budget.request(MemoryConsumer.UNCLAIMED, bytes - budget.limit().programBytes()) != Grant.NOW);
     }
 
     /** What the budget does not see: the later copy of the effects in the log, and the unit's buffers unless the process is measured. */

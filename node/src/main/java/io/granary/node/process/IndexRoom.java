@@ -22,13 +22,11 @@ public final class IndexRoom {
 
     /** The highest number without a limit. */
     public long bytes() {
-        long room = budget.roomBytes();
+        long room = budget.roomBytes(MemoryConsumer.INDEX);
         long used = indexBytes.getAsLong();
-        if (room > 0 || used < beforeShortageBytes) {
+        if (budget.knownRoomBytes() > 0 || used < beforeShortageBytes) {
             beforeShortageBytes = used;
         }
-        long ofReserve = budget.limit().keptBytes();
-        return room == Long.MAX_VALUE ? room
-                : Math.max(room + ofReserve, beforeShortageBytes + Math.min(OVERDRAFT_BYTES_MAX, ofReserve) - used);
+        return Math.max(room, beforeShortageBytes + Math.min(OVERDRAFT_BYTES_MAX, budget.limit().keptBytes()) - used);
     }
 }

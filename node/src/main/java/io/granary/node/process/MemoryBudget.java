@@ -1,28 +1,21 @@
 package io.granary.node.process;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.process.MemoryConsumer.Reaction;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Machine;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a consumer of memory may grow, or has to shrink. It compares the {@link MemoryLedger} with the {@link MemoryLimit}. No
- * consumer has a share of its own. The free memory determines the {@link MemoryPressure}:
- *
- * <pre>
- * free steps   4        3                    2        1        0
- *       NONE   |  LOW   : the data end here  | SHORT  |  FULL  | OOM kill
- * </pre>
- *
- * <p>The last two steps are the reserve, for small buffers and for all that grows between two checks. From any thread.
+ * Decides whether a consumer may take memory: see {@link #request}. It compares the {@link MemoryLedger} with the {@link MemoryLimit}. No
+ * consumer has a share of its own. Instead, each {@link MemoryConsumer} has to leave a certain amount free. From any thread.
  */
 public final class MemoryBudget {
 
     /** A request, a reply or a value up to this size does not ask. */
     public static final long SMALL_BYTES = 128 * 1024;
 
-    private static final int LOW_STEPS = 4;
     /** A machine is low on memory if less than this part is available. */
     private static final long MACHINE_DIVISOR = 16;
 
@@ -96,7 +89,12 @@ public final class MemoryBudget {
 
     /** The {@linkplain #roomBytes room} at the latest check. */
     public long knownRoomBytes() {
-        return knownFreeBytes - limit.reserveBytes();
+        return knownRoomBytes(MemoryConsumer.REQUEST);
+    }
+
+    /** As {@link #roomBytes(MemoryConsumer)}, at the latest check. */
+    public long knownRoomBytes(MemoryConsumer consumer) {
+        return knownFreeBytes - limit.freeBytesFor(consumer);
     }
 
     // ---- checks, which may read /proc and trim the C library, but cause no GC pause ----
@@ -115,32 +113,68 @@ public final class MemoryBudget {
 
     /** The free bytes beside the reserve; negative if the reserve is in use, and the highest number without a limit. */
     public long roomBytes() {
+        return roomBytes(MemoryConsumer.REQUEST);
+    }
+
+    /** As {@link #roomBytes()}, beside what a consumer has to leave free. */
+    public long roomBytes(MemoryConsumer consumer) {
         ledger.invalidateIfOld();
         long free = freeBytes();
-        return free == Long.MAX_VALUE ? free : free - limit.reserveBytes();
-    }
-
-    /** Whether so many further bytes do not fit now. The caller opens a {@link MemoryClaim}, or refuses its request. */
-    public boolean refuses(long bytes) {
-        if (!isLimited() || hasRoom(bytes + reservedBytes.get(), false)) {
-            return false;
-        }
-        reclaimDue = true;
-        noted(!claims.arePossible());
-        return true;
-    }
-
-    /** As {@link #refuses}, for work that has to finish. It may take the reserve, except for a rest that keeps the process alive. */
-    public boolean refusesReserve(long bytes) {
-        return isLimited() && noted(!hasRoom(bytes - limit.reserveBytes() + limit.keptBytes(), true));
+        return free == Long.MAX_VALUE ? free : free - limit.freeBytesFor(consumer);
     }
 
     /**
-     * As {@link #refusesReserve}, for a unit that other consumers have deprived of its {@linkplain MemoryLimit#unitBytes share}. They give
-     * way afterwards. Until then, the unit displaces pages of the program, which count as used although Linux can drop them.
+     * Decides whether a consumer may take so many further bytes. The answer reserves nothing. After {@link Grant#LATER}, a consumer for
+     * which a cache evicts keys opens a {@link MemoryClaim}.
      */
-    public boolean refusesShare(long bytes) {
-        return isLimited() && !hasRoom(bytes - limit.stepBytes() - limit.unitBytes(), true);
+    public Grant request(MemoryConsumer consumer, long bytes) {
+        Grant grant = decide(consumer, bytes);
+        if (grant == Grant.NEVER) {
+            report.noteRefusal();
+        }
+        return grant;
+    }
+
+    /** Whether a {@link MemoryConsumer#REQUEST} does not get so many bytes now. */
+    public boolean refuses(long bytes) {
+        return request(MemoryConsumer.REQUEST, bytes) != Grant.NOW;
+    }
+
+    /**
+     * Decides whether a {@link MemoryConsumer#BACKLOG} may keep the bytes that it holds. The answer is {@link Grant#LATER} while a claim is
+     * ending the shortage, or while a larger backlog has to go first.
+     */
+    public Grant request(MemoryPart backlog, long heldBytes) {
+        if (heldBytes <= limit.keptBytes() || decide(MemoryConsumer.BACKLOG, 0) == Grant.NOW) {
+            return Grant.NOW;
+        }
+        if (!pressure.stops(MemoryConsumer.DATA) && (claims.areOpen() || !isCause(backlog, Math.max(heldBytes, ledger.bytes(backlog))))) {
+            return Grant.LATER;
+        }
+        report.noteRefusal();
+        return Grant.NEVER;
+    }
+
+    private Grant decide(MemoryConsumer consumer, long bytes) {
+        if (!isLimited()) {
+            return Grant.NOW;
+        }
+        long neededBytes = bytes + (consumer.reaction == Reaction.EVICT ? reservedBytes.get() : 0);
+        if (roomBytes(consumer) >= neededBytes) {
+            return Grant.NOW;
+        }
+        if (consumer.reaction == Reaction.WAIT) {
+            return Grant.LATER;
+        }
+        // freed buffers must cause no error, least of all for an allocation that cannot be repeated
+        if (ledger.trim(consumer.reaction == Reaction.FAIL && bytes > 0) && roomBytes(consumer) >= neededBytes) {
+            return Grant.NOW;
+        }
+        if (consumer.reaction == Reaction.FAIL) {
+            return Grant.NEVER;
+        }
+        reclaimDue = true;
+        return claims.arePossible() && bytes <= knownRoomBytes() + claims.releasableBytes() ? Grant.LATER : Grant.NEVER;
     }
 
     /** Keeps other requests from taking so many bytes; a negative number releases them. The pressure does not change. */
@@ -152,24 +186,17 @@ public final class MemoryBudget {
         return reservedBytes.get();
     }
 
-    /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first, unless a claim is ending it. */
-    public boolean mustGiveWay(MemoryPart part, long heldBytes) {
-        return isLimited() && heldBytes > limit.keptBytes() && !hasRoom(0, false)
-                && noted(pressure == MemoryPressure.FULL
-                        || (!claims.areOpen() && isCause(part, Math.max(heldBytes, ledger.bytes(part)))));
-    }
-
     /** Whether the node or its machine needs the memory that is kept only as a precaution. */
     public boolean isLow() {
-        return pressure.reaches(MemoryPressure.LOW) || claims.areOpen()
+        return pressure.stops(MemoryConsumer.SPARE) || claims.areOpen()
                 || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
     }
 
     // ---- calls that may cause a GC pause ----
 
-    /** Whether there is room for so many further bytes, if necessary after a garbage collection and the release of free pages. */
-    public boolean tryReclaim(long bytes) {
-        return roomBytes() >= bytes || (ledger.release() && roomBytes() >= bytes);
+    /** Collects garbage and releases free pages if a consumer lacks so many bytes. Returns whether they are free then. */
+    public boolean tryReclaim(MemoryConsumer consumer, long bytes) {
+        return roomBytes(consumer) >= bytes || (ledger.release() && roomBytes(consumer) >= bytes);
     }
 
     /** Follows the limit, measures, and reclaims memory under pressure. One thread calls it regularly, without locks. */
@@ -180,16 +207,12 @@ public final class MemoryBudget {
         if (reclaimDue && ledger.release()) {
             reclaimDue = false;
         }
-        tryReclaim(LOW_STEPS * limit.stepBytes() - limit.reserveBytes());
+        tryReclaim(MemoryConsumer.SPARE, 0);
         if (sizing.isSqueezed()) {
             // garbage must not cost keys
             ledger.release();
         }
         sizing.sample(clock.nanos());
-    }
-
-    private boolean hasRoom(long bytes, boolean urgent) {
-        return roomBytes() >= bytes || (ledger.trim(urgent) && roomBytes() >= bytes);
     }
 
     private void applyLimit() {
@@ -205,8 +228,9 @@ public final class MemoryBudget {
         long used = most == Long.MAX_VALUE ? 0 : ledger.usedBytes();
         long free = most - used;
         knownFreeBytes = free;
-        MemoryPressure now = used <= calmBytes() ? MemoryPressure.NONE : free >= limit.reserveBytes() ? MemoryPressure.LOW
-                : free >= limit.stepBytes() ? MemoryPressure.SHORT : MemoryPressure.FULL;
+        MemoryPressure now = free >= limit.freeBytesFor(MemoryConsumer.SPARE) ? MemoryPressure.NONE
+                : free >= limit.freeBytesFor(MemoryConsumer.REQUEST) ? MemoryPressure.LOW
+                : free >= limit.freeBytesFor(MemoryConsumer.DATA) ? MemoryPressure.SHORT : MemoryPressure.FULL;
         if (now != pressure) {
             pressureSinceNanos = clock.nanos();
             pressure = now;
@@ -214,20 +238,8 @@ public final class MemoryBudget {
         return free;
     }
 
-    /** What the node can use without pressure. */
-    private long calmBytes() {
-        return limit.bytesOrMax() - LOW_STEPS * limit.stepBytes();
-    }
-
     /** The cause is the largest kind of buffers. Those with a spool may take a step, which they need although the disk keeps up. */
     private boolean isCause(MemoryPart part, long bytes) {
         return !ledger.hasLargerBuffer(part, bytes) && (part == MemoryPart.CLIENTS || bytes > limit.stepBytes());
-    }
-
-    private boolean noted(boolean refused) {
-        if (refused) {
-            report.noteRefusal();
-        }
-        return refused;
     }
 }

@@ -88,7 +88,7 @@ public final class MemoryClaim {
     }
 
     private long step() {
-        if (budget.tryReclaim(bytes + budget.reservedBytes())) {
+        if (budget.tryReclaim(MemoryConsumer.REQUEST, bytes + budget.reservedBytes())) {
             return ENDED;
         }
         long missingBytes = bytes + budget.reservedBytes() - budget.knownRoomBytes();

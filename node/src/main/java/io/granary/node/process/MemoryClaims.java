@@ -86,7 +86,12 @@ public final class MemoryClaims {
      * background thread that holds no lock of a slot.
      */
     public boolean await(long bytes) {
-        return !budget.refuses(bytes) || (newClaimant().await(bytes) && !budget.refuses(bytes));
+        // a claim collects garbage first, so it may succeed against the budget's expectation
+        return isFree(bytes) || (newClaimant().await(bytes) && isFree(bytes));
+    }
+
+    private boolean isFree(long bytes) {
+        return budget.request(MemoryConsumer.REQUEST, bytes) == Grant.NOW;
     }
 
     public Claimant newClaimant() {

@@ -94,12 +94,22 @@ public final class MemoryLimit {
         return 2 * stepBytes();
     }
 
+    /** The memory that a consumer has to leave free. */
+    long freeBytesFor(MemoryConsumer consumer) {
+        return consumer.freeQuarters * stepBytes() / 2;
+    }
+
     /**
      * By how much a script or transaction may grow after its first write, whatever other consumers hold: the reserve, up to a limit of
      * 1 GB. Writes begin only while a step is free, and the pages of the program provide the rest.
      */
     public long unitBytes() {
-        return stepBytes() + Math.min(stepBytes(), PROGRAM_BYTES);
+        return stepBytes() + programBytes();
+    }
+
+    /** By how much such a unit may exceed the limit. It displaces pages of the program, which count although Linux can drop them. */
+    public long programBytes() {
+        return Math.min(stepBytes(), PROGRAM_BYTES);
     }
 
     /** A consumer may keep so many bytes under any pressure. A healthy replica or client is a little behind, too. */

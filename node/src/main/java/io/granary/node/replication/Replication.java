@@ -11,7 +11,7 @@ import io.granary.node.dispatch.ParallelMetrics;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.system.Clock;
@@ -549,7 +549,7 @@ public final class Replication implements AutoCloseable {
 
     /** Whether this node has no memory for further changes. */
     boolean isFull() {
-        return condition.budget().recount() == MemoryPressure.FULL;
+        return condition.budget().recount().stops(MemoryConsumer.DATA);
     }
 
     long diskStallMs() {

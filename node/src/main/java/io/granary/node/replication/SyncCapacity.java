@@ -7,7 +7,8 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.Grant;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Keyspace;
@@ -54,7 +55,7 @@ public final class SyncCapacity implements ProblemSource {
 
     /** Whether data of this size fits in addition to the current data. */
     boolean fitsInAddition(long bytes) {
-        return condition.budget().roomBytes() >= bytes + bytes / FRAGMENTATION_DIVISOR;
+        return condition.budget().request(MemoryConsumer.BACKGROUND, bytes + bytes / FRAGMENTATION_DIVISOR) == Grant.NOW;
     }
 
     /** Fails unless data of this size fits once the current data is deleted. */
@@ -65,12 +66,12 @@ public final class SyncCapacity implements ProblemSource {
     }
 
     boolean isExhausted() {
-        return !condition.budget().tryReclaim(0);
+        return !condition.budget().tryReclaim(MemoryConsumer.BACKGROUND, 0);
     }
 
     /** Waits while even the memory reserve is nearly exhausted. Returns false if it has to stop. */
     boolean await(BooleanSupplier stop) {
-        while (!stop.getAsBoolean() && isExhausted() && condition.budget().pressure().reaches(MemoryPressure.FULL)) {
+        while (!stop.getAsBoolean() && isExhausted() && condition.budget().pressure().stops(MemoryConsumer.DATA)) {
             loadWaits = true;
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -1,6 +1,7 @@
 package io.granary.node.scripting;
 
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryLimit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -15,8 +16,7 @@ final class ReserveShares {
 
     /** Returns false if the script needs the permit instead. */
     boolean tryTake(MemoryBudget budget) {
-        MemoryLimit limit = budget.limit();
-        if (taken.incrementAndGet() * limit.unitBytes() <= budget.knownRoomBytes() - limit.keptBytes()) {
+        if (taken.incrementAndGet() * budget.limit().unitBytes() <= budget.knownRoomBytes(MemoryConsumer.WRITE)) {
             return true;
         }
         release();

@@ -9,7 +9,7 @@ import io.granary.node.condition.OwnChanges;
 import io.granary.node.dispatch.StreamException;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.StreamSource;
-import io.granary.node.slotmigration.ImportMemory.Grant;
+import io.granary.node.process.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;

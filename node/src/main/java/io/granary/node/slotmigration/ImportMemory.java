@@ -2,8 +2,10 @@ package io.granary.node.slotmigration;
 
 import io.granary.node.condition.KeyRemover;
 import io.granary.node.condition.MemoryGuard;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryClaim;
+import io.granary.node.process.MemoryConsumer;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +21,6 @@ final class ImportMemory implements AutoCloseable {
     private @Nullable MemoryClaim claim;
     /** The latest claim that has ended, until a string gets its memory. */
     private @Nullable MemoryClaim ended;
-
-    /** The answer to the allocation of a long string. */
-    enum Grant { NOW, LATER, NEVER }
 
     ImportMemory(MemoryGuard guard, MemoryBudget budget) {
         this.guard = guard;
@@ -42,20 +41,22 @@ final class ImportMemory implements AutoCloseable {
 
     /** Whether a cache would evict all its keys in vain for slots of this size. Other nodes lose nothing by trying. */
     boolean isFutile(long slotBytes) {
-        return guard.isCache() && !guard.mayEvictFor(slotBytes);
+        return guard.isCache() && requestData(slotBytes) == Grant.NEVER;
     }
 
     /** Whether so many bytes of records may be stored. No lock is held. */
     boolean admits(long bytes) {
-        return guard.hasRoomFor(bytes) || (guard.mayEvictFor(bytes) && (guard.refusal() == null || guard.stallsWrites()));
+        Grant grant = requestData(bytes);
+        return grant == Grant.NOW || (grant == Grant.LATER && (guard.refusal() == null || guard.stallsWrites()));
     }
 
     /** Decides on the memory of a long string while its slot is locked. After {@link Grant#LATER}, the stream {@link #waits} for it. */
     Grant allocate(long bytes) {
-        if (!guard.mayEvictFor(bytes)) {
-            return guard.hasRoomFor(bytes) ? Grant.NOW : Grant.NEVER;
+        Grant ofData = requestData(bytes);
+        if (ofData == Grant.NEVER || !guard.isCache()) {
+            return ofData;
         }
-        if (bytes <= MemoryBudget.SMALL_BYTES || !budget.refuses(bytes)) {
+        if (bytes <= MemoryBudget.SMALL_BYTES || budget.request(MemoryConsumer.REQUEST, bytes) == Grant.NOW) {
             ended = null;
             return Grant.NOW;
         }
@@ -63,6 +64,10 @@ final class ImportMemory implements AutoCloseable {
             claim = budget.claims().open(bytes, 0, 0, Set.of(), ended);
         }
         return claim == null ? Grant.NEVER : Grant.LATER;
+    }
+
+    private Grant requestData(long bytes) {
+        return guard.hasRoomFor(bytes) ? Grant.NOW : guard.mayEvictFor(bytes) ? Grant.LATER : Grant.NEVER;
     }
 
     @Override

@@ -9,7 +9,7 @@ import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;
 import io.granary.node.commands.ValueEffects;
 import io.granary.node.dispatch.StreamException;
-import io.granary.node.slotmigration.ImportMemory.Grant;
+import io.granary.node.process.Grant;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;

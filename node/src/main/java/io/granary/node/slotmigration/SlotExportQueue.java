@@ -3,9 +3,10 @@ package io.granary.node.slotmigration;
 import io.granary.modules.DataTypes;
 import io.granary.modules.LoadPartsCommand;
 import io.granary.node.changes.Propagation;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.Spools;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
@@ -286,8 +287,8 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         long changes = waiting - ofLargeValues - READY_BYTES;
         if (most > 0 && changes > most) {
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
-        } else if (memory.pressure().reaches(MemoryPressure.SHORT)
-                && memory.mustGiveWay(MemoryPart.MOVES, Math.min(changes, memoryBytes()))) {
+        } else if (memory.pressure().stops(MemoryConsumer.BACKLOG)
+                && memory.request(MemoryPart.MOVES, Math.min(changes, memoryBytes())) == Grant.NEVER) {
             breakOff("no more changes can wait for the target, because " + memory.report().shortage());
         }
     }

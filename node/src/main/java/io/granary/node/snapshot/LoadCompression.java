@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.HumanBytes;
 import io.granary.node.zstd.DictionaryTraining;
 import io.granary.node.zstd.Zstd;
@@ -129,7 +130,7 @@ final class LoadCompression {
     }
 
     private void train(List<byte[]> values) throws RdbException {
-        if (services.spools().budget().tryReclaim(DictionaryTraining.WORK_BYTES)) {
+        if (services.spools().budget().tryReclaim(MemoryConsumer.BACKGROUND, DictionaryTraining.WORK_BYTES)) {
             adopt(new Compression.State(DictionaryTraining.train(values, random), SlotSet.ALL));
         }
     }

@@ -3,9 +3,10 @@ package io.granary.node.snapshot;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.Spool;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
@@ -132,7 +133,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     }
 
     private void giveWayIfNeeded() {
-        if (services.spools().budget().mustGiveWay(MemoryPart.SNAPSHOT, (drains() ? 0 : bytes) + fixedBytes())) {
+        if (services.spools().budget().request(MemoryPart.SNAPSHOT, (drains() ? 0 : bytes) + fixedBytes()) == Grant.NEVER) {
             giveWay();
         }
     }
@@ -152,7 +153,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
             drainedNanos = services.clock().nanos();
             return;
         }
-        while (isLong() && failure.get() == null && drains() && budget.roomBytes() < budget.limit().keptBytes()) {
+        while (isLong() && failure.get() == null && drains() && budget.roomBytes(MemoryConsumer.WRITE) < 0) {
             spool.check();
             LockSupport.parkNanos(POLL_NANOS);
         }
@@ -215,7 +216,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
             spool.check();
             awaitSpool();
             // the budget may take long to answer, and a slot is locked
-            if (services.spools().budget().pressure() == MemoryPressure.FULL) {
+            if (services.spools().budget().pressure().stops(MemoryConsumer.DATA)) {
                 giveWayIfNeeded();
             }
         }

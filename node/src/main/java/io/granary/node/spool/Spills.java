@@ -2,7 +2,9 @@ package io.granary.node.spool;
 
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.memory.AllocationGate;
@@ -58,7 +60,7 @@ public final class Spills implements Spill.Source {
 
     /** Whether the memory lacks room for the copies of a buffer. */
     public boolean isShort(long bytes) {
-        return bytes > AllocationGate.LARGE_BYTES && budget.isLimited() && COPIES * bytes > budget.roomBytes() + budget.limit().stepBytes();
+        return bytes > AllocationGate.LARGE_BYTES && budget.request(MemoryConsumer.DATA, COPIES * bytes) != Grant.NOW;
     }
 
     /** An empty spill for a client's unit; null if that would take the disk space for the data files, or for its own replay. */

@@ -4,8 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.fault.Faults;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.DiskReason;
 import io.netty.buffer.ByteBufAllocator;
@@ -101,7 +102,8 @@ public final class Spools implements AutoCloseable {
 
     /** Fails if the folder is a tmpfs, and the node has no memory for so many further bytes in it. May wait for the disk. */
     public void requireMemoryForFile(long bytes) throws IOException {
-        if (budget.ledger().includesTmpfs() && budget.roomBytes() < bytes && folder.isMemory() && !budget.tryReclaim(bytes)) {
+        if (budget.ledger().includesTmpfs() && budget.request(MemoryConsumer.BACKGROUND, bytes) != Grant.NOW && folder.isMemory()
+                && !budget.tryReclaim(MemoryConsumer.BACKGROUND, bytes)) {
             throw new IOException("its file takes memory, and " + budget.report().shortage());
         }
     }
@@ -115,13 +117,13 @@ public final class Spools implements AutoCloseable {
 
     void grown(long bytes, long addedBytes) {
         // One batch is being written, and the next one is complete. Fast writers can use up the low memory between two regular checks.
-        if (bytes > 2 * batchBytes() && budget.recount().reaches(MemoryPressure.LOW)) {
+        if (bytes > 2 * batchBytes() && budget.recount().stops(MemoryConsumer.SPARE)) {
             throttle.accept(addedBytes);
         }
     }
 
     private boolean isMemoryLow() {
-        return budget.pressure().reaches(MemoryPressure.LOW);
+        return budget.pressure().stops(MemoryConsumer.SPARE);
     }
 
     /** So many bytes may always stay in memory, because a healthy reader is a little behind, too. As many are fetched ahead. */

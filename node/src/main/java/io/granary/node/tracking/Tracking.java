@@ -4,7 +4,7 @@ import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.config.LongSetting;
 import io.granary.node.process.MemoryBudget;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.KeyEventListener;
 import io.granary.slots.keyspace.Keyspace;
@@ -161,7 +161,7 @@ public final class Tracking implements KeyEventListener {
     private void checkMemory() {
         uncheckedBytes = 0;
         yields = budget.isLimited() && table.bytes() > budget.limit().keptBytes() / 2
-                && (budget.recount().reaches(MemoryPressure.SHORT) || keyspace.usedMemory() > budget.sizing().dataBytesMax());
+                && (budget.recount().stops(MemoryConsumer.BACKGROUND) || keyspace.usedMemory() > budget.sizing().dataBytesMax());
     }
 
     /** Drops keys if the table has more than {@code tracking-table-max-keys} or lacks memory, and tells their readers. */

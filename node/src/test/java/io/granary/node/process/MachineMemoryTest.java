@@ -28,8 +28,8 @@ class MachineMemoryTest {
         assertThat(budget.limit().bytes()).isEqualTo(1984 * MB);
         assertThat(configuration.number("maxmemory").value()).isEqualTo(DataSizing.dataBytes(1984 * MB));
         assertThat(budget.report().usage()).contains("the machine's memory").doesNotContain("memory-limit");
-        assertThat(budget.refuses(1500 * MB)).isFalse();
-        assertThat(budget.refuses(1800 * MB)).isTrue();
+        assertThat(budget.request(MemoryConsumer.REQUEST, 1500 * MB)).isEqualTo(Grant.NOW);
+        assertThat(budget.request(MemoryConsumer.REQUEST, 1800 * MB)).isEqualTo(Grant.NEVER);
     }
 
     @Test

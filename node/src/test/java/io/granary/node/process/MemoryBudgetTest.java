@@ -123,7 +123,8 @@ class MemoryBudgetTest {
         pass(1);
         container.measurements = 0;
         assertThat(take(MemoryPart.LOG, 1 << 20)).isEqualTo(MemoryPressure.NONE);
-        assertThat(budget.refuses(MB * MB) || budget.mustGiveWay(MemoryPart.LOG, MB * MB)).isFalse();
+        assertThat(Stream.of(MemoryConsumer.values()).map(consumer -> budget.request(consumer, MB * MB))).containsOnly(Grant.NOW);
+        assertThat(budget.request(MemoryPart.LOG, MB * MB)).isEqualTo(Grant.NOW);
         assertThat(configuration.number("maxmemory").value()).isZero();
         assertThat(container.measurements).isZero();
     }
@@ -134,26 +135,36 @@ class MemoryBudgetTest {
                 .containsExactly("NONE", "LOW", "LOW", "SHORT", "SHORT", "FULL", "NONE");
     }
 
+    /** The node has 84 MB free. */
+    @ParameterizedTest
+    @CsvSource({"SPARE, 64, LATER", "WRITE, 40, NEVER", "REQUEST, 32, NEVER", "BACKGROUND, 32, LATER", "BACKLOG, 32, NEVER",
+        "INDEX, 24, LATER", "DATA, 16, LATER", "ATOMIC, 8, NEVER", "UNCLAIMED, 0, NEVER"})
+    void eachConsumerLeavesItsAmountFree(MemoryConsumer consumer, long freeMb, Grant beyond) {
+        assertThat(budget.request(consumer, (84 - freeMb) * MB)).isEqualTo(Grant.NOW);
+        assertThat(budget.request(consumer, (84 - freeMb) * MB + 1)).isEqualTo(beyond);
+        assertThat(budget.report().hasRefusedLately()).isEqualTo(beyond == Grant.NEVER);
+    }
+
     @Test
     void theCauseGivesWayFirstAndASmallBufferNever() {
         take(MemoryPart.LOG, 12);
         take(MemoryPart.CLIENTS, 40);
-        assertThat(budget.mustGiveWay(MemoryPart.CLIENTS, 40 * MB)).isFalse();
+        assertThat(budget.request(MemoryPart.CLIENTS, 40 * MB)).isEqualTo(Grant.NOW);
         take(MemoryPart.CLIENTS, 45);
-        assertThat(budget.mustGiveWay(MemoryPart.CLIENTS, 45 * MB)).isTrue();
-        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isFalse();
+        assertThat(budget.request(MemoryPart.CLIENTS, 45 * MB)).isEqualTo(Grant.NEVER);
+        assertThat(budget.request(MemoryPart.LOG, 12 * MB)).isEqualTo(Grant.LATER);
         take(MemoryPart.CLIENTS, 60);
-        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isTrue();
-        assertThat(budget.mustGiveWay(MemoryPart.LOG, 8 * MB)).isFalse();
+        assertThat(budget.request(MemoryPart.LOG, 12 * MB)).isEqualTo(Grant.NEVER);
+        assertThat(budget.request(MemoryPart.LOG, 8 * MB)).isEqualTo(Grant.NOW);
     }
 
     @Test
     void theBatchesOfASpoolDoNotPayForGaps() {
         take(MemoryPart.GAPS, 75);
         assertThat(take(MemoryPart.LOG, 12)).isEqualTo(MemoryPressure.SHORT);
-        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isFalse();
+        assertThat(budget.request(MemoryPart.LOG, 12 * MB)).isEqualTo(Grant.LATER);
         assertThat(take(MemoryPart.LOG, 17)).isEqualTo(MemoryPressure.SHORT);
-        assertThat(budget.mustGiveWay(MemoryPart.LOG, 17 * MB)).isTrue();
+        assertThat(budget.request(MemoryPart.LOG, 17 * MB)).isEqualTo(Grant.NEVER);
     }
 
     @Test
@@ -197,8 +208,9 @@ class MemoryBudgetTest {
     void freedBuffersCauseNoRefusalAndARefusalShowsForAMinute() {
         container.freedMb = 70;
         container.nowMs += 100;
-        assertThat(budget.refuses(52 * MB) || budget.report().hasRefusedLately()).isFalse();
-        assertThat(budget.refuses(53 * MB)).isTrue();
+        assertThat(budget.request(MemoryConsumer.REQUEST, 52 * MB)).isEqualTo(Grant.NOW);
+        assertThat(budget.report().hasRefusedLately()).isFalse();
+        assertThat(budget.request(MemoryConsumer.REQUEST, 53 * MB)).isEqualTo(Grant.NEVER);
         pass(59);
         assertThat(budget.report().hasRefusedLately()).isTrue();
         pass(1);
@@ -207,7 +219,7 @@ class MemoryBudgetTest {
 
     @Test
     void aRefusalLeavesTheGarbageCollectionToTheNextTick() {
-        assertThat(budget.refuses(53 * MB)).isTrue();
+        assertThat(budget.request(MemoryConsumer.REQUEST, 53 * MB)).isEqualTo(Grant.NEVER);
         assertThat(container.releases).isZero();
         pass(3);
         assertThat(container.releases).isOne();
@@ -216,8 +228,8 @@ class MemoryBudgetTest {
     @Test
     void onlyWorkThatHasToFinishGetsReservedBytesAndTheReserve() {
         budget.reserve(40 * MB);
-        assertThat(Stream.of(12, 13).map(mb -> budget.refuses(mb * MB))).containsExactly(false, true);
-        assertThat(Stream.of(76, 77).map(mb -> budget.refusesReserve(mb * MB))).containsExactly(false, true);
+        assertThat(Stream.of(12, 13).map(mb -> budget.request(MemoryConsumer.REQUEST, mb * MB))).containsExactly(Grant.NOW, Grant.NEVER);
+        assertThat(Stream.of(76, 77).map(mb -> budget.request(MemoryConsumer.ATOMIC, mb * MB))).containsExactly(Grant.NOW, Grant.NEVER);
     }
 
     @Test

@@ -13,7 +13,7 @@ import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamException;
-import io.granary.node.slotmigration.ImportMemory.Grant;
+import io.granary.node.process.Grant;
 import io.granary.node.spool.TestSpools;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;

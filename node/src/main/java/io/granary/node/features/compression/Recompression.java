@@ -5,7 +5,7 @@ import io.granary.node.condition.KeyRemover;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.features.compression.ValueCompression.Services;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Compression;
@@ -146,7 +146,7 @@ final class Recompression {
     }
 
     private boolean isShortOfMemory() {
-        return condition.budget().recount().reaches(MemoryPressure.SHORT);
+        return condition.budget().recount().stops(MemoryConsumer.BACKGROUND);
     }
 
     private void revert(String reason) {

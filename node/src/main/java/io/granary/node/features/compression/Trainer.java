@@ -4,7 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.compression.ValueCompression.Services;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.HumanBytes;
 import io.granary.node.zstd.DictionaryTraining;
 import io.granary.slots.keyspace.Compression;
@@ -151,8 +153,8 @@ final class Trainer {
             problem = refusal;
             return;
         }
-        // A small node that is full has no such room, so it lends half of its reserve.
-        if (memoryBytes > 0 && budget.roomBytes() < memoryBytes - budget.limit().stepBytes()) {
+        // as background work, a training would never get its memory on a small node that is full
+        if (memoryBytes > 0 && budget.request(MemoryConsumer.DATA, memoryBytes) != Grant.NOW) {
             problem = "a training waits for " + HumanBytes.of(memoryBytes) + " of free memory below memory-limit";
             return;
         }

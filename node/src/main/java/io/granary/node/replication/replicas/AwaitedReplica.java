@@ -1,6 +1,7 @@
 package io.granary.node.replication.replicas;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.LogReader;
@@ -59,7 +60,7 @@ public final class AwaitedReplica {
     synchronized void tick(MemoryBudget budget) {
         long bytesMax = settings.output().hard();
         if (reader != null && (clock.nanos() - sinceNanos > TIMEOUT_NANOS || (bytesMax > 0 && reader.behind() > bytesMax)
-                || budget.mustGiveWay(MemoryPart.LOG, reader.behind() - settings.backlogBytes()))) {
+                || budget.request(MemoryPart.LOG, reader.behind() - settings.backlogBytes()) == Grant.NEVER)) {
             release();
         }
     }

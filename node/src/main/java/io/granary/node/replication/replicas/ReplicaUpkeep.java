@@ -2,9 +2,10 @@ package io.granary.node.replication.replicas;
 
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
@@ -69,8 +70,8 @@ final class ReplicaUpkeep {
         if (limit.hard() != 0 && link.limitedBytes() > limit.hard()) {
             dropIfSlow(link, limit);
         }
-        if (memory.pressure().reaches(MemoryPressure.SHORT) && !link.isGone()
-                && memory.mustGiveWay(MemoryPart.LOG, waiting - settings.backlogBytes()) && link.drop()) {
+        if (memory.pressure().stops(MemoryConsumer.BACKLOG) && !link.isGone()
+                && memory.request(MemoryPart.LOG, waiting - settings.backlogBytes()) == Grant.NEVER && link.drop()) {
             // a higher limit would not help, so the problem replica-slow must not learn of these bytes
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();
