@@ -28,8 +28,8 @@ public enum NodePermission {
     FUNCTIONS("changing functions on a replica", Keys.READ_WRITE, "function|load", "function|delete", "function|flush", "function|restore"),
     FOLLOWING("following and standbys", Keys.READ_WRITE,
             "cluster|follow", "cluster|followed", "function|load", "function|delete", "function|flush", "function|restore"),
-    UNDO("undo after a slot migration", Keys.READ_WRITE,
-            "select", "restore", "exists", "expire", "pexpireat", "persist", "renamenx", "unlink");
+    UNDO("undo after a slot migration or with a prefix", Keys.READ_WRITE,
+            "select", "restore", "exists", "expire", "pexpireat", "persist", "renamenx", "unlink", "rename", "bless|set", "limit");
 
     /** The access to all keys that the commands of a feature need. Each constant includes those before it. */
     enum Keys {

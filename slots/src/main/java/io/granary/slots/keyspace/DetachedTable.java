@@ -34,10 +34,15 @@ public final class DetachedTable {
     private final long oldBase;
     private final int oldBuckets;
     private int next;
+    /** The bucket of the {@link #first} record. The records in earlier buckets were skipped. */
+    private int cursor;
+    /** One bit for each skipped record of this bucket. */
+    private int skipped;
     /** The buckets before this one are counted as free, although their records are still there. */
     private int counted;
     private boolean tablesCounted;
     private @Nullable SlotStore store;
+    private @Nullable NotedKeys notes;
     private long flushedMs = NOT_KEPT;
     private long number;
     private long keptBytes;
@@ -64,6 +69,16 @@ public final class DetachedTable {
         this.buckets = buckets;
         this.oldBase = oldBase;
         this.oldBuckets = oldBuckets;
+    }
+
+    /** Takes over the notes of the keys, which are freed together with the table. */
+    void own(NotedKeys ofKeys) {
+        notes = ofKeys;
+    }
+
+    /** What BLESS and LIMIT had set for the keys. Reading it needs no lock. */
+    public NotedKeys notes() {
+        return Objects.requireNonNull(notes);
     }
 
     /**
@@ -139,48 +154,77 @@ public final class DetachedTable {
 
     private void countTables(int sign) {
         kept(0, sign * (heap.capacity(base) + (oldBuckets > 0 ? heap.capacity(oldBase) : 0)));
+        for (long head : notes().trees()) {
+            kept(0, sign * new ValueHead(memory).at(head).bytes());
+        }
         tablesCounted = sign > 0;
     }
 
-    /** The number of records that are left and {@linkplain #counts count}. */
+    /** One bit for each record of a bucket that is left and was not skipped. */
+    private int left(long number) {
+        return Bucket.taken(memory, bucket(number)) & ~(number == cursor ? skipped : 0);
+    }
+
+    /** The number of records that are left, were not skipped, and {@linkplain #counts count}. */
     public long size() {
         long sum = 0;
-        for (long i = next; i < allBuckets(); i++) {
-            for (int bits = Bucket.taken(memory, bucket(i)); bits != 0; bits &= bits - 1) {
+        for (long i = cursor; i < allBuckets(); i++) {
+            for (int bits = left(i); bits != 0; bits &= bits - 1) {
                 sum += counts(record(bucket(i), Integer.numberOfTrailingZeros(bits))) ? 1 : 0;
             }
         }
         return sum;
     }
 
-    /** The first record that is left, or {@link SlotStore#NONE}. */
+    /** The first record that is left and was not skipped, or {@link SlotStore#NONE}. */
     public long first() {
-        for (; next < allBuckets(); next++) {
-            int taken = Bucket.taken(memory, bucket(next));
-            if (taken != 0) {
-                return record(bucket(next), Integer.numberOfTrailingZeros(taken));
+        for (; cursor < allBuckets(); cursor++) {
+            int bits = left(cursor);
+            if (bits != 0) {
+                return record(bucket(cursor), Integer.numberOfTrailingZeros(bits));
             }
+            skipped = 0;
         }
         return SlotStore.NONE;
     }
 
-    /** Some of the records that are left, in the order in which {@link #freeFirst} frees them. */
+    /** The {@link #first} record and some that follow it. */
     public List<Long> first(int most) {
         List<Long> records = new ArrayList<>();
-        for (long i = next; i < allBuckets() && records.size() < most; i++) {
-            for (int bits = Bucket.taken(memory, bucket(i)); bits != 0 && records.size() < most; bits &= bits - 1) {
+        for (long i = cursor; i < allBuckets() && records.size() < most; i++) {
+            for (int bits = left(i); bits != 0 && records.size() < most; bits &= bits - 1) {
                 records.add(record(bucket(i), Integer.numberOfTrailingZeros(bits)));
             }
         }
         return records;
     }
 
-    /** Frees the {@link #first} record, which was counted. There is one. */
-    public void freeFirst() {
-        // also moves on from a bucket whose records are all free
-        long record = first();
-        Bucket.clear(memory, bucket(next), Integer.numberOfTrailingZeros(Bucket.taken(memory, bucket(next))), wide);
-        freeCounted(record);
+    /** Leaves the {@link #first} record in the table, and moves on to the next one. */
+    public void skipFirst() {
+        if (first() != SlotStore.NONE) {
+            skipped |= Integer.lowestOneBit(left(cursor));
+        }
+    }
+
+    /** Returns to the skipped records. */
+    public void rewind() {
+        cursor = 0;
+        skipped = 0;
+    }
+
+    /** Frees the {@link #first} record, or one that follows it closely. It was counted. */
+    public void remove(long record) {
+        for (long i = cursor; i < allBuckets(); i++) {
+            for (int bits = left(i); bits != 0; bits &= bits - 1) {
+                int entry = Integer.numberOfTrailingZeros(bits);
+                if (record(bucket(i), entry) == record) {
+                    Bucket.clear(memory, bucket(i), entry, wide);
+                    freeCounted(record);
+                    return;
+                }
+            }
+        }
+        throw new IllegalArgumentException("the table does not have the record");
     }
 
     private void freeCounted(long record) {
@@ -208,6 +252,9 @@ public final class DetachedTable {
         }
         if (tablesCounted) {
             countTables(-1);
+        }
+        for (long head : notes().trees()) {
+            stats.leftToSnapshot(trees.add(head));
         }
         heap.free(base);
         if (oldBuckets > 0) {

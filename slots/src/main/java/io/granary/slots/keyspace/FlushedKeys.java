@@ -167,6 +167,7 @@ public final class FlushedKeys {
 
     /** Keeps the rest of a table that was taken, or frees the table if no key is left. */
     public void putBack(DetachedTable table) {
+        table.rewind();
         if (table.first() == SlotStore.NONE) {
             // at once, so that the caller sees no deleted keys any more
             while (table.freeNext()) {

@@ -127,6 +127,11 @@ final class KeyNotes {
         return trees.step(store, head);
     }
 
+    /** The head of the tree, or {@link SlotStore#NONE}. */
+    long head() {
+        return head;
+    }
+
     void clear() {
         if (head != SlotStore.NONE) {
             store.discard(head);

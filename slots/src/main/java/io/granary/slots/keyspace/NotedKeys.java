@@ -2,6 +2,7 @@ package io.granary.slots.keyspace;
 
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.TreeEvacuation;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  * damaged values, and terms. The caller holds the slot's lock for every method unless it says otherwise.
  */
 public final class NotedKeys {
+
+    private static final long[] NO_TREES = {};
 
     private final SlotStore store;
     private @Nullable KeyNotes blessed;
@@ -223,7 +226,7 @@ public final class NotedKeys {
         return limits == null || limits.move(trees);
     }
 
-    /** Hands over all notes, because a snapshot still needs them after a flush. The caller has to {@link #clear} them. */
+    /** Hands over all notes, because a snapshot or an undo needs them after a flush. The caller has to free their {@link #trees}. */
     NotedKeys detach() {
         forgetAllDamageAndTerms();
         NotedKeys detached = new NotedKeys(store);
@@ -233,6 +236,13 @@ public final class NotedKeys {
         limits = null;
         countBlessed();
         return detached;
+    }
+
+    /** The heads of the trees in which the notes are stored. */
+    long[] trees() {
+        return blessed == null && limits == null ? NO_TREES
+                : LongStream.of(blessed == null ? SlotStore.NONE : blessed.head(), limits == null ? SlotStore.NONE : limits.head())
+                        .filter(head -> head != SlotStore.NONE).toArray();
     }
 
     /** The store is empty. */

@@ -152,16 +152,18 @@ public final class SlotStore extends WritableRecords {
             events.emptied(this);
         }
         DetachedTable detached = detach();
-        if (detached != null && nowMs != DetachedTable.NOT_KEPT) {
-            detached.keep(this, nowMs, database.reclaimer.flushed().nextNumber());
-        }
-        if (detached != null && reader != null) {
-            reader.walk().flushed(reader, this, notes.detach(), detached);
+        if (detached == null) {
+            notes.clear();
             return;
         }
-        notes.clear();
-        if (detached != null) {
+        detached.own(notes.detach());
+        if (nowMs != DetachedTable.NOT_KEPT) {
+            detached.keep(this, nowMs, database.reclaimer.flushed().nextNumber());
+        }
+        if (reader == null) {
             later.add(detached);
+        } else {
+            reader.walk().flushed(reader, this, detached);
         }
     }
 

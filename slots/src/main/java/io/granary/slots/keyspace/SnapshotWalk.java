@@ -113,8 +113,8 @@ public final class SnapshotWalk {
         this.strings = new CutStrings(keyspace, steps);
     }
 
-    /** A table that was flushed from its store before the walk has read it, with what clients had set for its keys. */
-    private record Flushed(SnapshotPart part, SlotStore store, NotedKeys notes, DetachedTable table) {}
+    /** A table that was flushed from its store before the walk has read it. */
+    private record Flushed(SnapshotPart part, SlotStore store, DetachedTable table) {}
 
     // -- beginning and end
 
@@ -177,7 +177,6 @@ public final class SnapshotWalk {
         }
         keyspace.unlockAll();
         for (Flushed left = flushed.poll(); left != null; left = flushed.poll()) {
-            steps.run(left.store.slot(), left.notes::clear);
             keyspace.freeLater(left.table);
         }
     }
@@ -229,8 +228,8 @@ public final class SnapshotWalk {
         }
     }
 
-    void flushed(SnapshotPart part, SlotStore store, NotedKeys its, DetachedTable table) {
-        flushed.add(new Flushed(part, store, its, table));
+    void flushed(SnapshotPart part, SlotStore store, DetachedTable table) {
+        flushed.add(new Flushed(part, store, table));
     }
 
     /** Whether this walk still has to read a table whose keys may come back. */
@@ -430,13 +429,12 @@ public final class SnapshotWalk {
     private void walk(Flushed from) {
         long end = from.table.allBuckets();
         for (int i = 0; i < BUCKETS_UNDER_ONE_LOCK && flushedBucket < end && !full; i++) {
-            from.table.visit(flushedBucket, record -> walk(from.part, from.store, from.notes, record));
+            from.table.visit(flushedBucket, record -> walk(from.part, from.store, from.table.notes(), record));
             flushedBucket += full ? 0 : 1;
             bytes += LOOK_BYTES;
         }
         if (flushedBucket == end) {
             flushedBucket = 0;
-            from.notes.clear();
             // in this order, so that Keyspace.canUndoFlush() does not miss the table
             keyspace.freeLater(from.table);
             flushed.remove();

@@ -282,7 +282,7 @@ class CompressedValuesTest {
         locked(() -> {
             long flushed = table.first();
             assertThat(text(store.value(flushed))).isEqualTo(VALUE);
-            table.freeFirst();
+            table.remove(table.first());
             server.prepare("SET s1 " + "w".repeat(1000));
             assertThat(store.find(bytes("s1"))).as("the address of a view that still exists").isEqualTo(flushed);
             assertThat(server.ask("GET s1").text()).isEqualTo("w".repeat(1000));

@@ -3,6 +3,7 @@ package io.granary.slots.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.tier.Seeds;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -70,13 +71,13 @@ class FlushedKeysTest {
             DetachedTable latest = flushed.take(LATER);
             assertThat(latest.size()).isEqualTo(1);
             assertThat(Fixture.text(latest.store().value(latest.first()))).isEqualTo("newer");
-            latest.freeFirst();
+            latest.remove(latest.first());
             flushed.putBack(latest);
             DetachedTable first = flushed.take(1);
             Set<String> keys = new HashSet<>();
             for (long record = first.first(); record != SlotStore.NONE; record = first.first()) {
                 assertThat(keys.add(Fixture.text(first.store().key(record)))).isTrue();
-                first.freeFirst();
+                first.remove(first.first());
                 if (keys.size() % 1000 == 500) {
                     // an undo that is interrupted
                     flushed.putBack(first);
@@ -106,7 +107,7 @@ class FlushedKeysTest {
             for (List<Long> some = table.first(50); !some.isEmpty(); some = table.first(50)) {
                 for (long record : some) {
                     assertThat(keys.add(Fixture.text(table.store().key(record)))).isTrue();
-                    table.freeFirst();
+                    table.remove(table.first());
                 }
                 assertThat(table.size()).isEqualTo(1000 - keys.size());
             }
@@ -114,6 +115,40 @@ class FlushedKeysTest {
 
             assertThat(keys).hasSize(1000);
             assertThat(flushed.bytes()).isZero();
+        }
+    }
+
+    @Test
+    void skippedKeysStayWithTheirNotesUntilTheyAreGivenUp() {
+        try (Fixture fixture = new Fixture(false)) {
+            FlushedKeys flushed = fixture.keyspace.flushed();
+            flushed.want(true);
+            fill(fixture, 1000);
+            SlotStore store = fixture.keyspace.store(0, 0);
+            for (int i = 0; i < 1000; i += 10) {
+                store.notes().bless(store.find(("key:" + i).getBytes(StandardCharsets.US_ASCII)), true);
+            }
+            fixture.keyspace.flushForUser(0, true, 1);
+            reclaim(fixture);
+            assertThat(fixture.keyspace.usedMemory()).isZero();
+            assertThat(store.bytes()).isZero();
+
+            DetachedTable table = flushed.take(LATER);
+            for (long record = table.first(); record != SlotStore.NONE; record = table.first()) {
+                if (table.notes().isBlessed(record)) {
+                    table.skipFirst();
+                } else {
+                    table.remove(record);
+                }
+            }
+            flushed.putBack(table);
+
+            assertThat(flushed.keys()).isEqualTo(100);
+            assertThat(table.first(1000)).hasSize(100).allMatch(record -> Fixture.text(store.key(record)).endsWith("0"));
+            flushed.giveUp(1);
+            reclaim(fixture);
+            assertThat(flushed.bytes()).isZero();
+            assertThat(fixture.keyspace.usedMemory()).isZero();
         }
     }
 
@@ -276,7 +311,7 @@ class FlushedKeysTest {
                     case 2 -> {
                         DetachedTable table = flushed.take(LATER);
                         for (int i = random.nextInt(300); table != null && i > 0 && table.first() != SlotStore.NONE; i--) {
-                            table.freeFirst();
+                            table.remove(table.first());
                         }
                         if (table != null) {
                             flushed.putBack(table);

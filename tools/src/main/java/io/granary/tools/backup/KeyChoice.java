@@ -1,6 +1,8 @@
 package io.granary.tools.backup;
 
 import com.google.common.primitives.Bytes;
+import io.granary.persistence.rdb.RdbValue;
+import io.granary.persistence.rdb.SeriesCopies;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Glob;
@@ -16,24 +18,25 @@ import java.nio.charset.StandardCharsets;
  * @param slots only keys that were in these slots
  * @param pattern only keys that match this pattern
  * @param prefix put in front of the names, so that the keys are beside the present ones; may be empty
+ * @param keepsLabels whether time series keep their labels under the prefix
  * @param standaloneServer the standalone server inside the cluster that gets the keys of ordinary databases, counted from 0; {@link
  *     #SAME_PLACE} if all keys go where they were
  */
-public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standaloneServer) {
+public record KeyChoice(SlotSet slots, Glob pattern, String prefix, boolean keepsLabels, int standaloneServer) {
 
     public static final int SAME_PLACE = -1;
 
     /** All keys, with the names that they had. */
-    public static final KeyChoice ALL = new KeyChoice(SlotSet.ALL, Glob.of("*", false), "", SAME_PLACE);
+    public static final KeyChoice ALL = new KeyChoice(SlotSet.ALL, Glob.of("*", false), "", false, SAME_PLACE);
 
     /** @param pattern as for the command KEYS */
-    public static KeyChoice of(SlotSet slots, String pattern, String prefix) {
-        return new KeyChoice(slots, new Glob(bytes(pattern), false), prefix, SAME_PLACE);
+    public static KeyChoice of(SlotSet slots, String pattern, String prefix, boolean keepsLabels) {
+        return new KeyChoice(slots, new Glob(bytes(pattern), false), prefix, keepsLabels, SAME_PLACE);
     }
 
     /** The same choice, for a standalone server inside the cluster. */
     public KeyChoice into(int server) {
-        return new KeyChoice(slots, pattern, prefix, server);
+        return new KeyChoice(slots, pattern, prefix, keepsLabels, server);
     }
 
     /** Where the keys of a database go. Both are the numbers of databases in RDBs. */
@@ -59,7 +62,7 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standalo
 
     /** The choice within a file in which only some slots count. */
     KeyChoice within(SlotSet others) {
-        return new KeyChoice(slots.and(others), pattern, prefix, standaloneServer);
+        return new KeyChoice(slots.and(others), pattern, prefix, keepsLabels, standaloneServer);
     }
 
     /** A cluster that followed another server when the backup was made has notes of its progress, which no other cluster can use. */
@@ -84,6 +87,13 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standalo
 
     byte[] renamed(byte[] key) {
         return prefix.isEmpty() ? key : Bytes.concat(bytes(prefix), key);
+    }
+
+    /** Keeps a value that gets the prefix out of live queries. */
+    void adapt(RdbValue value) {
+        if (!prefix.isEmpty()) {
+            SeriesCopies.isolate(value, keepsLabels);
+        }
     }
 
     private static byte[] bytes(String text) {

@@ -93,6 +93,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
             refusals.add(key, "the cluster has no database " + database + " (cluster-databases); a standalone server has 16 databases");
             return;
         }
+        choice.adapt(entry.value());
         outbox.add(key, entry);
         sendIfFull(outbox);
         latest = former;

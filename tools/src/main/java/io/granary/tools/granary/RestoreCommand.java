@@ -75,9 +75,8 @@ final class RestoreCommand implements Callable<Integer> {
             description = "only restore keys that match this pattern, for example 'user:*'")
     private String pattern = "*";
 
-    @Option(names = "--prefix", paramLabel = "TEXT", parameterConsumer = AnyText.class,
-            description = "add this prefix to the key names, to restore them next to the live keys")
-    private String prefix = "";
+    @Mixin
+    private PrefixedCopies copies = new PrefixedCopies();
 
     @Option(names = "--standalone-server", paramLabel = "N",
             description = "restore into the Nth standalone server, for example from a redis-server with multiple databases; 1 is the "
@@ -96,7 +95,7 @@ final class RestoreCommand implements Callable<Integer> {
         List<Path> paths = given.rest().stream().map(Path::of).toList();
         Usage.require(options.spec(), !paths.isEmpty(), "missing: the backup directory");
         Path folder = paths.getFirst();
-        Usage.require(options.spec(), !prefix.contains("{"), "--prefix must not contain {, which would change the slots of the keys");
+        copies.validate(options.spec());
         Usage.requireStandaloneServer(options.spec(), standaloneServer);
         boolean continuous = ContinuousBackup.isIn(folder);
         Usage.require(options.spec(), time == null || continuous, "--at needs a directory written by granary backup --continuous");
@@ -148,7 +147,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     private String task() {
-        return "at " + time + " slots " + slots + " match " + pattern + " prefix " + prefix
+        return "at " + time + " slots " + slots + " match " + pattern + " prefix " + copies.prefix()
                 + (standaloneServer == 0 ? "" : " standalone server " + standaloneServer);
     }
 
@@ -162,10 +161,11 @@ final class RestoreCommand implements Callable<Integer> {
         } else {
             requireEmpty(survey, mark);
         }
+        copies.requireOutsideOfIndexes(survey, options.access());
         PresentKeys present = replace ? PresentKeys.REPLACED : continues ? PresentKeys.KEPT : PresentKeys.REFUSED;
         Leftovers leftovers = verb.leftovers(survey);
         verb.show(leftovers);
-        KeyChoice choice = KeyChoice.of(slots, pattern, prefix).into(standaloneServer - 1);
+        KeyChoice choice = KeyChoice.of(slots, pattern, copies.prefix(), copies.areSearchable()).into(standaloneServer - 1);
         Survey settled = verb.settle(survey, leftovers);
         SavedState shared = choice.includesSharedState() ? source.shared() : SavedState.EMPTY;
         MemoryCheck memory = limits.check(settled, options);
@@ -198,7 +198,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     private void requireEmpty(Survey survey, RestoreMark mark) throws IOException {
-        if (replace || !prefix.isEmpty()) {
+        if (replace || !copies.prefix().isEmpty()) {
             return;
         }
         long present = standaloneServer > 0 ? keysOfServer(survey, standaloneServer - 1) : keysOfCluster(survey);

@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "undo",
         description = {
             "Recovers the keys deleted by a recent FLUSHALL or FLUSHDB.",
-            "Each primary retains flushed keys for undo-flush-seconds, unless memory runs low. Keys written since the flush are not "
-                    + "overwritten."})
+            "Each primary retains flushed keys for undo-flush-seconds, unless memory runs low. A key that was written again stays "
+                    + "as it is: the command names it, keeps its flushed value, and fails. Repeat it with --replace or --prefix."})
 final class UndoCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT",
@@ -41,8 +41,39 @@ final class UndoCommand implements Callable<Integer> {
     @Option(names = {"--dry-run", "-n"}, description = "only show how many keys are recoverable")
     private boolean dryRun;
 
+    @Option(names = "--replace", description = "overwrite the keys that were written again with their flushed values")
+    private boolean replace;
+
+    @Mixin
+    private PrefixedCopies copies = new PrefixedCopies();
+
     @Mixin
     private ClusterOptions options = new ClusterOptions();
+
+    /**
+     * The flushed keys that exist again.
+     *
+     * @param copied those whose flushed values were stored under the prefix
+     * @param kept those whose flushed values the node still has
+     * @param discarded those whose flushed values a node before release 0.8.0 has freed
+     * @param names of some kept ones, quoted and separated by spaces
+     */
+    private record Newer(long keys, long copied, long kept, long discarded, String names) {
+
+        static final Newer NONE = new Newer(0, 0, 0, 0, "");
+
+        static Newer of(Map<String, Frame> fields) {
+            long keys = Status.number(fields, "written_since");
+            Frame names = fields.get("conflict_keys");
+            return names == null ? new Newer(keys, 0, 0, keys, "")
+                    : new Newer(keys, Status.number(fields, "copied"), Status.number(fields, "conflicts"), 0, names.text());
+        }
+
+        /** The continuation meets the kept keys again. */
+        Newer then(Newer next) {
+            return new Newer(keys - kept + next.keys, copied + next.copied, next.kept, discarded + next.discarded, next.names);
+        }
+    }
 
     /**
      * The reply of a node to UNDO STATUS.
@@ -52,18 +83,16 @@ final class UndoCommand implements Callable<Integer> {
      * @param isRefused whether the node has refused the undo
      */
     private record Status(
-            Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem,
-            boolean isRefused) {
+            Address node, long deleted, boolean running, long restored, Newer newer, long inMovedSlots, String problem, boolean isRefused) {
 
-        Status(Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem) {
-            this(node, deleted, running, restored, writtenSince, inMovedSlots, problem, false);
+        Status(Address node, long deleted, boolean running, long restored, Newer newer, long inMovedSlots, String problem) {
+            this(node, deleted, running, restored, newer, inMovedSlots, problem, false);
         }
 
         static Status of(Address node, Links links) throws IOException {
             Map<String, Frame> fields = Replies.map(links.call(node, "UNDO", "STATUS"));
             return new Status(node, number(fields, "deleted"), number(fields, "running") > 0, number(fields, "restored"),
-                    number(fields, "written_since"), number(fields, "in_moved_slots"),
-                    fields.containsKey("problem") ? fields.get("problem").text() : "");
+                    Newer.of(fields), number(fields, "in_moved_slots"), fields.containsKey("problem") ? fields.get("problem").text() : "");
         }
 
         private static long number(Map<String, Frame> fields, String name) {
@@ -71,18 +100,20 @@ final class UndoCommand implements Callable<Integer> {
         }
 
         static Status refused(Address node, IOException reason) {
-            return new Status(node, 0, false, 0, 0, 0, "it cannot undo FLUSHALL: " + reason.getMessage(), true);
+            return new Status(node, 0, false, 0, Newer.NONE, 0, "it cannot undo FLUSHALL: " + reason.getMessage(), true);
         }
 
         /** What a node has done in this undo and in its continuation. */
         Status then(Status next) {
-            return new Status(node, next.deleted, next.running, restored + next.restored, writtenSince + next.writtenSince,
+            return new Status(node, next.deleted, next.running, restored + next.restored, newer.then(next.newer),
                     next.inMovedSlots, next.problem, next.isRefused);
         }
     }
 
     @Override
     public Integer call() throws IOException {
+        copies.validate(options.spec());
+        Usage.require(options.spec(), !replace || copies.prefix().isEmpty(), "--replace and --prefix cannot be combined");
         Seeds seeds = options.seeds(node);
         Survey survey = seeds.survey(options.access());
         if (!survey.healthy()) {
@@ -100,16 +131,38 @@ final class UndoCommand implements Callable<Integer> {
             MemoryCheck memory = MemoryCheck.of(targets, targets.primaries(), options.access(), "Raise the limits");
             requireRoom(memory, targets, spare, links);
             Map<Address, Status> done = new LinkedHashMap<>();
-            before.forEach(each -> done.put(each.node(), begin(each, links)));
+            List<Object> mode = replace ? List.of("REPLACE") : List.of();
+            before.forEach(each -> done.put(each.node(), begin(each, links, false, mode)));
             done.replaceAll((_, begun) -> end(begun, links));
             // the present owners have written the latest keys, so older ones from elsewhere cannot take their places
             List<Status> moved = done.values().stream().filter(each -> each.inMovedSlots() > 0 && each.problem().isEmpty()).toList();
             for (Status each : Stream.concat(moved.stream(), spare.stream()).toList()) {
-                Status sent = end(begin(each, links, "MOVED"), links);
+                Status sent = end(begin(each, links, true, mode), links);
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);
-            return tell(List.copyOf(done.values()), survey.command("restore", "DIR"), MemoryOption.hasKeptAll(memory, options.screen()));
+            if (!copies.prefix().isEmpty()) {
+                copyKept(done, targets, links);
+            }
+            return tell(List.copyOf(done.values()), targets, MemoryOption.hasKeptAll(memory, options.screen()));
+        }
+    }
+
+    /** It follows the undo itself, which may bring back search indexes. */
+    private void copyKept(Map<Address, Status> done, Survey survey, Links links) {
+        List<Status> keeping = done.values().stream().filter(each -> each.newer().kept() > 0 && each.problem().isEmpty()).toList();
+        if (keeping.isEmpty()) {
+            return;
+        }
+        try {
+            copies.requireOutsideOfIndexes(survey, options.access());
+        } catch (IOException refusal) {
+            options.screen().warn("granary: " + refusal.getMessage());
+            return;
+        }
+        List<Object> mode = copies.areSearchable() ? List.of("PREFIX", copies.prefix(), "WITHLABELS") : List.of("PREFIX", copies.prefix());
+        for (Status begun : keeping.stream().map(each -> begin(each, links, true, mode)).toList()) {
+            done.merge(begun.node(), end(begun, links), Status::then);
         }
     }
 
@@ -143,7 +196,7 @@ final class UndoCommand implements Callable<Integer> {
     private static List<Status> spare(Survey survey, List<Status> primaries, Links links) {
         // after an undo of the primary, clients may have deleted what a replica still has
         Set<Address> without = primaries.stream()
-                .filter(each -> each.deleted() + each.restored() + each.writtenSince() == 0 && !each.isRefused())
+                .filter(each -> each.deleted() + progress(each) == 0 && !each.isRefused())
                 .map(Status::node).collect(Collectors.toSet());
         return survey.primaries().stream().filter(primary -> without.contains(primary.address()))
                 .flatMap(primary -> ask(survey.replicasOf(primary).stream().map(NodeReport::address).toList(), links).stream()
@@ -154,15 +207,17 @@ final class UndoCommand implements Callable<Integer> {
     /**
      * Has all nodes of a shard free their deleted keys if a replica has brought them back: its primary had none, or the replica was the
      * primary when the undo began. A primary tells its replicas itself. Otherwise the next undo would take the keys from another node, also
-     * those that clients have deleted meanwhile.
+     * those that clients have deleted meanwhile. A node that keeps the values of keys that exist again is left alone.
      */
     private static void forgetCopies(Collection<Status> done, Survey survey, Links links) {
         Set<Address> complete = done.stream()
                 .filter(each -> each.problem().isEmpty() && each.inMovedSlots() == 0 && progress(each) > 0).map(Status::node)
                 .collect(Collectors.toSet());
+        Set<Address> keeping = done.stream().filter(each -> each.newer().kept() > 0).map(Status::node).collect(Collectors.toSet());
         for (NodeReport primary : survey.primaries()) {
             if (survey.replicasOf(primary).stream().anyMatch(each -> complete.contains(each.address()))) {
-                survey.shardOf(primary).forEach(each -> forget(each.address(), links));
+                survey.shardOf(primary).stream().map(NodeReport::address).filter(each -> !keeping.contains(each))
+                        .forEach(each -> forget(each, links));
             }
         }
     }
@@ -176,13 +231,14 @@ final class UndoCommand implements Callable<Integer> {
     }
 
     /** Begins the undo of a node. The others continue if it refuses. */
-    private static Status begin(Status before, Links links, String... option) {
+    private static Status begin(Status before, Links links, boolean moved, List<Object> mode) {
         if (before.isRefused()) {
             return before;
         }
         try {
             List<Object> words = new ArrayList<>(List.of("UNDO", "FLUSHALL"));
-            words.addAll(List.of(option));
+            words.addAll(moved ? List.of("MOVED") : List.of());
+            words.addAll(mode);
             links.call(before.node(), words.toArray());
             return Status.of(before.node(), links);
         } catch (IOException refused) {
@@ -204,14 +260,14 @@ final class UndoCommand implements Callable<Integer> {
                 });
             }
         } catch (IOException failure) {
-            return new Status(begun.node(), 0, false, now[0].restored(), now[0].writtenSince(), 0, String.valueOf(failure.getMessage()));
+            return new Status(begun.node(), 0, false, now[0].restored(), now[0].newer(), 0, String.valueOf(failure.getMessage()));
         }
-        return !now[0].running() ? now[0] : new Status(begun.node(), now[0].deleted(), true, now[0].restored(), now[0].writtenSince(), 0,
+        return !now[0].running() ? now[0] : new Status(begun.node(), now[0].deleted(), true, now[0].restored(), now[0].newer(), 0,
                 "it makes no progress. It continues by itself, and granary undo --dry-run shows what is left");
     }
 
     private static long progress(Status status) {
-        return status.restored() + status.writtenSince();
+        return status.restored() + status.newer().keys() + status.newer().copied() + status.newer().kept();
     }
 
     private int tellDeleted(List<Status> statuses) {
@@ -223,25 +279,35 @@ final class UndoCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /**
-     * @param restore the command that restores a backup
-     * @param kept false if the nodes have evicted keys meanwhile
-     */
-    private int tell(List<Status> statuses, String restore, boolean kept) {
+    /** @param kept false if the nodes have evicted keys meanwhile */
+    private int tell(List<Status> statuses, Survey survey, boolean kept) {
         Screen screen = options.screen();
         long restored = statuses.stream().mapToLong(Status::restored).sum();
-        long since = statuses.stream().mapToLong(Status::writtenSince).sum();
+        long since = statuses.stream().mapToLong(status -> status.newer().keys()).sum();
+        long copied = statuses.stream().mapToLong(status -> status.newer().copied()).sum();
+        long conflicts = statuses.stream().mapToLong(status -> status.newer().kept()).sum();
         long moved = statuses.stream().mapToLong(Status::inMovedSlots).sum();
-        boolean ok = kept && moved == 0 && statuses.stream().allMatch(status -> status.problem().isEmpty());
+        boolean ok = kept && moved + conflicts == 0
+                && statuses.stream().allMatch(status -> status.problem().isEmpty() && status.newer().discarded() == 0);
         screen.say(screen.strong(Table.counted(restored, "key is back", "keys are back")));
         if (restored + since + moved == 0 && ok) {
-            screen.say("No node has deleted keys any more. Restore a backup: " + restore);
+            screen.say("No node has deleted keys any more. Restore a backup: " + survey.command("restore", "DIR"));
         }
         if (since > 0) {
             screen.say(since == 1 ? "1 other key was written since, and stays as it is"
                     : Table.grouped(since) + " other keys were written since, and stay as they are");
         }
+        if (copied > 0) {
+            screen.say(Table.counted(copied, "flushed value is", "flushed values are") + " back under the prefix " + copies.prefix());
+        }
+        if (conflicts > 0) {
+            tellConflicts(statuses, conflicts, survey);
+        }
         for (Status status : statuses) {
+            if (status.newer().discarded() > 0) {
+                screen.warn("granary: " + status.node() + " runs a release before 0.8.0, and has discarded the flushed values of "
+                        + Table.counted(status.newer().discarded(), "key that exists", "keys that exist") + " again");
+            }
             if (status.inMovedSlots() > 0) {
                 screen.warn("granary: " + status.node() + " still has "
                         + Table.counted(status.inMovedSlots(), "deleted key", "deleted keys")
@@ -255,7 +321,19 @@ final class UndoCommand implements Callable<Integer> {
         }
         List<String> problems = statuses.stream().filter(status -> !status.problem().isEmpty())
                 .map(status -> status.node() + ": " + status.problem()).toList();
-        screen.print(ImmutableMap.of("ok", ok, "restored", restored, "writtenSince", since, "inMovedSlots", moved, "problems", problems));
+        screen.print(ImmutableMap.of("ok", ok, "restored", restored, "writtenSince", since, "copied", copied, "conflicts", conflicts,
+                "inMovedSlots", moved, "problems", problems));
         return ok ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    private void tellConflicts(List<Status> statuses, long conflicts, Survey survey) {
+        Screen screen = options.screen();
+        screen.warn("granary: the flushed " + (conflicts == 1 ? "value of 1 key is" : "values of " + Table.grouped(conflicts) + " keys are")
+                + " not back, and kept for another undo-flush-seconds:");
+        statuses.stream().filter(status -> status.newer().kept() > 0).forEach(status -> screen.warn(
+                "  " + Table.grouped(status.newer().kept()) + " at " + status.node() + ", such as " + status.newer().names()));
+        screen.warn("To overwrite the newer values, run " + survey.command("undo", "--replace"));
+        screen.warn("To restore the flushed values next to them, run "
+                + survey.command("undo", "--prefix " + (copies.prefix().isEmpty() ? "old:" : "ANOTHER_PREFIX")));
     }
 }

@@ -53,6 +53,32 @@ class RestoreIntoAnotherShapeTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
+    void prefixedCopiesChangeLiveQueriesOnlyOnRequest() throws IOException {
+        cluster = EmbeddedCluster.start(1);
+        tell(0, "TS.CREATE", "{1}watts", "LABELS", "tenant", "acme");
+        tell(0, "TS.CREATE", "{1}sums");
+        tell(0, "TS.CREATERULE", "{1}watts", "{1}sums", "AGGREGATION", "sum", 100);
+        tell(0, "TS.ADD", "{1}watts", 1, 5);
+        tell(0, "FT.CREATE", "docs", "PREFIX", 1, "doc:", "SCHEMA", "title", "TEXT");
+        Run.expecting(0, "backup", cluster.node(0).address(), folder.toString());
+
+        try (Connection node = Connection.open(Address.parse(cluster.node(0).address()), TIMEOUT_MS)) {
+            assertThat(restore(1, "--prefix", "doc:old:").err()).contains("search index docs", "--searchable");
+            assertThat(node.call("KEYS", "doc:*").items()).isEmpty();
+
+            restore(0, "--prefix", "old:");
+            node.call("TS.ADD", "old:{1}watts", 100, 1);
+            assertThat(node.call("TS.RANGE", "old:{1}watts", "-", "+").items()).hasSize(2);
+            assertThat(node.call("TS.RANGE", "{1}sums", "-", "+").items()).isEmpty();
+            assertThat(node.call("TS.QUERYINDEX", "tenant=acme").items()).hasSize(1);
+
+            restore(0, "--prefix", "doc:old:", "--searchable");
+            assertThat(node.call("TS.QUERYINDEX", "tenant=acme").items()).hasSize(2);
+        }
+    }
+
+    @Test
     void aCorruptCompressedFileIsRefused() throws IOException {
         cluster = EmbeddedCluster.start(1);
         Path file = Files.writeString(folder.resolve("dump.rdb"), "VCS\1\1\0\1 and a frame of LZ4");

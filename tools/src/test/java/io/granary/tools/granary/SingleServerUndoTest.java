@@ -17,11 +17,38 @@ class SingleServerUndoTest {
             client.ask("FLUSHALL");
             client.ask("SET", "a", "new");
 
-            assertThat(Run.expecting(0, "undo", "127.0.0.1:" + server.port()).out())
-                    .isEqualTo("1 key is back\n1 other key was written since, and stays as it is\n");
+            String node = "127.0.0.1:" + server.port();
 
+            Run first = Run.expecting(1, "undo", node);
+
+            assertThat(first.out()).isEqualTo("1 key is back\n1 other key was written since, and stays as it is\n");
+            assertThat(first.err()).contains("1 at " + node + ", such as \"a\"", "granary undo " + node + " --replace", "--prefix old:");
             assertThat(client.ask("GET", "a").text()).isEqualTo("new");
             assertThat(client.ask("GET", "b").text()).isEqualTo("2");
+
+            client.ask("SET", "b", "3");
+            assertThat(Run.expecting(0, "undo", node, "--replace").out()).isEqualTo("1 key is back\n");
+            assertThat(client.ask("GET", "a").text()).isEqualTo("1");
+            assertThat(client.ask("GET", "b").text()).isEqualTo("3");
+        }
+    }
+
+    @Test
+    void copiesEnterAnIndexThatHasComeBackOnlyOnRequest() {
+        try (TestNode server = TestNode.start(); Connection client = server.connect()) {
+            client.ask("FT.CREATE", "everything", "SCHEMA", "title", "TEXT");
+            client.ask("HSET", "book", "title", "river");
+            client.ask("FLUSHALL");
+            client.ask("HSET", "book", "title", "tower");
+            String node = "127.0.0.1:" + server.port();
+
+            assertThat(Run.expecting(1, "undo", node, "--prefix", "old:").err()).contains("search index everything", "--searchable");
+            assertThat(client.ask("EXISTS", "old:book").text()).isEqualTo("0");
+
+            assertThat(Run.expecting(0, "undo", node, "--prefix", "old:", "--searchable").out())
+                    .contains("1 flushed value is back under the prefix old:");
+            assertThat(client.ask("HGET", "old:book", "title").text()).isEqualTo("river");
+            assertThat(Run.expecting(2, "undo", node, "--prefix", "old:", "--replace").err()).contains("cannot be combined");
         }
     }
 

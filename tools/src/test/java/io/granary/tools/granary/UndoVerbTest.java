@@ -81,6 +81,46 @@ class UndoVerbTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
+    /** The copies belong to other slots, and so to all three primaries. */
+    @Simulated
+    void theValuesOfKeysThatExistAgainSurviveAFailoverAndComeBackUnderAPrefix() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, StoryPromise.directives("--repl-diskless-sync-delay", "0"));
+        any = cluster.node(0).address();
+        List<String> names = IntStream.range(0, 300).mapToObj(i -> "list:" + i).toList();
+        for (String name : names) {
+            atOwner("RPUSH", name, "flushed " + name);
+            atOwner("LIMIT", name, "MAXLEN", "7");
+        }
+        Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
+        for (String name : names) {
+            atOwner("RPUSH", name, "newer");
+        }
+        assertThat(Run.expecting(1, "undo", any, "--json").json().get("conflicts").asInt()).isEqualTo(names.size());
+        EmbeddedNode successor = replicaOfFirst();
+        await().until(() -> tell(cluster.nodes().indexOf(successor), "INFO", "memory").contains("flushed_keys_kept:0"));
+        Run.expecting(0, "failover", any, any);
+        cluster.awaitOk();
+
+        JsonNode done = Run.expecting(0, "undo", any, "--prefix", "old:", "--json").json();
+
+        assertThat(List.of(done.get("writtenSince").asInt(), done.get("copied").asInt())).containsOnly(names.size());
+        for (String name : names) {
+            assertThat(atOwner("LINDEX", name, "0").text()).isEqualTo("newer");
+            assertThat(atOwner("LINDEX", "old:" + name, "0").text()).isEqualTo("flushed " + name);
+            assertThat(atOwner("GETLIMIT", "old:" + name).items()).map(Frame::text).containsExactly("MAXLEN", "7");
+        }
+        assertThat(Run.expecting(0, "undo", any, "--dry-run").out()).isEqualTo("0 deleted keys can come back\n");
+    }
+
+    /** @param words the key is the second one */
+    private Frame atOwner(String... words) throws IOException {
+        int slot = Slot.of(words[1].getBytes(StandardCharsets.US_ASCII));
+        EmbeddedNode owner = cluster.nodes().stream().filter(node -> node.view().isMine(slot)).findFirst().orElseThrow();
+        try (Connection connection = Connection.open(Address.parse(owner.address()), TIMEOUT_MS)) {
+            return connection.call((Object[]) words);
+        }
+    }
+
     /** The new primary has restarted since the flush, and its replica is the last node with the keys. */
     @Simulated
     void aReplicaBringsBackTheKeysThatItsPrimaryHasLost() throws IOException {

@@ -47,8 +47,6 @@ public final class FlushUndo implements NodeFeature {
      */
     private static final int SHARE_OF_SEVERAL = 4;
     private static final int JOIN_MS = 10_000;
-    /** Where UNDO FLUSHALL has an option. */
-    private static final int MOVED = 2;
 
     private final Keyspace keyspace;
     private final FlushedKeys flushed;
@@ -115,10 +113,13 @@ public final class FlushUndo implements NodeFeature {
         return Command.family(Group.SERVER,
                 Command.<NodeCall>container("UNDO")
                         .doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands that undo a flush."),
-                Command.of("UNDO FLUSHALL", "[MOVED]", this::begin)
+                Command.of("UNDO FLUSHALL", UndoOptions.SYNTAX, this::begin)
                         .doc("Granary 0.1.0", "O(N) in the background, N deleted keys",
-                                "Brings back the keys that FLUSHALL and FLUSHDB have deleted lately. Keys that were written since stay "
-                                        + "as they are. With MOVED, keys of slots that belong to other nodes now go to these nodes.")
+                                "Brings back the keys that FLUSHALL and FLUSHDB have deleted lately. A key that exists again stays as "
+                                        + "it is, and the node keeps its deleted value. REPLACE overwrites such a key, and PREFIX "
+                                        + "stores its deleted value under a prefixed name, a time series without its labels unless "
+                                        + "WITHLABELS is given. With MOVED, keys of slots that belong to other nodes now go to these "
+                                        + "nodes.")
                         .flags(ADMIN, NOSCRIPT, NO_MULTI)
                         .tips("request_policy:all_shards", "response_policy:all_succeeded"),
                 Command.of("UNDO STATUS", "", this::status)
@@ -128,11 +129,8 @@ public final class FlushUndo implements NodeFeature {
     }
 
     private synchronized void begin(NodeCall call) {
-        boolean moved = call.argc() == MOVED + 1 && call.is(MOVED, "MOVED");
-        if (call.argc() > MOVED && !moved) {
-            throw Errors.SYNTAX;
-        }
-        if (condition.replica() && !(moved && keyspace.clustered())) {
+        UndoOptions options = UndoOptions.of(call);
+        if (condition.replica() && !(options.moved() && keyspace.clustered())) {
             throw Errors.err("UNDO brings keys back on a primary. Its replicas follow");
         }
         CommandException ofSite = condition.refusalBySite();
@@ -143,10 +141,12 @@ public final class FlushUndo implements NodeFeature {
         if (restore == null) {
             throw Errors.err("UNDO needs the command RESTORE, which rename-command has removed");
         }
+        KeyReturn present = latest;
+        if (present != null && present.isRunning() && (options.replace() || options.prefix() != null)) {
+            throw Errors.err("another UNDO is running. Repeat the command when it has ended");
+        }
         if (!isRunning() && !closed) {
-            KeyReturn begun = new KeyReturn(
-                    keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved,
-                    services.clock(), services.faults());
+            KeyReturn begun = new KeyReturn(keyspace, services.view(), restore, options, services.clock(), services.faults());
             latest = begun;
             thread = threads.unstarted("undo", () -> run(begun));
             thread.start();
@@ -164,12 +164,15 @@ public final class FlushUndo implements NodeFeature {
                 commands.tellReplicas(present ? FeatureLevel.REDIS : FeatureLevel.V0_7_0, "MEMORY", "PURGE");
             }
             services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer()
-                    + " others were written since the flush" + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
+                    + " others were written since the flush"
+                    + (undo.copied() == 0 ? "" : ". " + undo.copied() + " of them were copied")
+                    + (undo.conflicts() == 0 ? "" : ". The node keeps the deleted values of " + undo.conflicts() + " of them")
+                    + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
         } catch (RuntimeException | Error fault) {
             undo.stop("an internal fault");
             services.faults().report("UNDO", fault);
         } finally {
-            if (undo.restored() > 0) {
+            if (undo.restored() + undo.copied() > 0) {
                 services.changed().run();
             }
         }
@@ -178,7 +181,7 @@ public final class FlushUndo implements NodeFeature {
     private synchronized void status(NodeCall call) {
         KeyReturn undo = latest;
         ReplyWriter reply = call.reply();
-        reply.map(7);
+        reply.map(10);
         field(reply, "deleted", flushed.keys());
         field(reply, "deleted_bytes", flushed.bytes());
         field(reply, "running", isRunning() ? 1 : 0);
@@ -186,6 +189,9 @@ public final class FlushUndo implements NodeFeature {
         field(reply, "written_since", undo == null ? 0 : undo.newer());
         field(reply, "in_moved_slots", undo == null ? 0 : undo.elsewhere());
         field(reply, "problem", undo == null ? "" : undo.problem());
+        field(reply, "copied", undo == null ? 0 : undo.copied());
+        field(reply, "conflicts", undo == null ? 0 : undo.conflicts());
+        field(reply, "conflict_keys", undo == null ? "" : String.join(" ", undo.namedConflicts()));
     }
 
     private synchronized boolean isRunning() {
@@ -200,12 +206,21 @@ public final class FlushUndo implements NodeFeature {
         }
     }
 
-    /** Gives up the keys whose time is over, or all keys if their memory is needed. */
+    /**
+     * Gives up the keys whose time is over, or all keys if their memory is needed.
+     * The time begins again after an undo, so that the operator can decide about the keys that it has left.
+     */
     private void tick() {
         flushed.want(seconds.value() > 0);
         if (flushed.bytes() > 0 && !isRunning()) {
             long nowMs = services.clock().unixMs();
-            flushed.giveUp(isMemoryNeeded() ? nowMs : nowMs - seconds.value() * 1000);
+            long expiredMs = nowMs - seconds.value() * 1000;
+            KeyReturn undo = latest;
+            if (isMemoryNeeded()) {
+                flushed.giveUp(nowMs);
+            } else if (undo == null || undo.endedMs() <= expiredMs) {
+                flushed.giveUp(expiredMs);
+            }
             flushed.limit(Math.min(memoryBytes / SHARE_OF_SEVERAL, maxmemory.value() == 0 ? Long.MAX_VALUE : maxmemory.value()));
         }
     }

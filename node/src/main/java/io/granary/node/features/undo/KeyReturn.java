@@ -1,10 +1,10 @@
 package io.granary.node.features.undo;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.StagedRestore;
-import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
@@ -15,7 +15,6 @@ import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.DetachedTable;
 import io.granary.slots.keyspace.FlushedKeys;
@@ -29,16 +28,23 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One undo: it writes the flushed keys again, table by table, the latest flush first. It frees each key as soon as the key is back, so the
- * data take no more memory than before the flush. Any thread may read its figures.
+ * data take no more memory than before the flush. A key that exists again with another value is a conflict: its flushed value stays in the
+ * table for a later undo. Any thread may read the figures.
  */
 final class KeyReturn {
 
@@ -52,38 +58,55 @@ final class KeyReturn {
 
     private static final String WOULD_EVICT =
             "the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group";
-    private static final byte[] RESTORE = "RESTORE".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
+    private static final String OTHER_DATA = "the node has other data now";
+    /** The errors of an owner that cannot store attributes at all, because it or one of its replicas is Redis or Valkey. */
+    private static final List<String> WITHOUT_ATTRIBUTES = List.of("ERR unknown command", "ERR This command needs feature level");
+    private static final int NAMED_CONFLICTS_MAX = 10;
+    /** Where RESTORE has its payload. */
+    private static final int PAYLOAD = 3;
+
+    /** How one pass over a table stores its keys. */
+    private enum Pass {
+        /** Under their own names, unless they exist. */
+        MISSING,
+        REPLACING,
+        /** The keys that the pass before has left, under the prefix. */
+        COPYING
+    }
+
+    /** A key on its way to the owner of its slot, which is null for this node. */
+    private record Shipment(FlushedKey key, int slot, @Nullable NodeView owner) {}
 
     private final Keyspace keyspace;
     private final FlushedKeys flushed;
     private final Supplier<@Nullable ClusterView> view;
     private final Command<NodeCall> restore;
-    private final ReturnedIndexes indexes;
-    private final boolean alsoMoved;
+    private final UndoOptions options;
     private final Clock clock;
     private final Faults faults;
     private final long begunMs;
+    /** The stores of which a table was taken. */
+    private final Set<SlotStore> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final List<String> namedConflicts = new CopyOnWriteArrayList<>();
     private volatile boolean running = true;
+    private volatile long endedMs;
     private volatile boolean stopped;
     private volatile long restored;
     private volatile long newer;
+    private volatile long conflicts;
+    private volatile long copied;
     private volatile long elsewhere;
     private volatile String problem = "";
 
-    /**
-     * @param view of the cluster; null if cluster mode is disabled
-     * @param alsoMoved whether keys of slots that belong to other nodes now go to these nodes
-     */
+    /** @param view of the cluster; null if cluster mode is disabled */
     KeyReturn(
-            Keyspace keyspace, Supplier<@Nullable ClusterView> view, Command<NodeCall> restore, ReturnedIndexes indexes, boolean alsoMoved,
-            Clock clock, Faults faults) {
+            Keyspace keyspace, Supplier<@Nullable ClusterView> view, Command<NodeCall> restore, UndoOptions options, Clock clock,
+            Faults faults) {
         this.keyspace = keyspace;
         this.flushed = keyspace.flushed();
         this.view = view;
         this.restore = restore;
-        this.indexes = indexes;
-        this.alsoMoved = alsoMoved;
+        this.options = options;
         this.clock = clock;
         this.faults = faults;
         begunMs = clock.unixMs();
@@ -93,14 +116,34 @@ final class KeyReturn {
         return running;
     }
 
+    /** The unix time at which the undo has ended. */
+    long endedMs() {
+        return endedMs;
+    }
+
     /** Keys that are back. */
     long restored() {
         return restored;
     }
 
-    /** Keys that did not come back, because a client has written them since. */
+    /** Keys that did not come back under their own names, because a client has written them since. */
     long newer() {
         return newer;
+    }
+
+    /** The {@link #newer} keys whose flushed values are still kept. */
+    long conflicts() {
+        return conflicts;
+    }
+
+    /** The first of them, quoted as redis-cli does. */
+    List<String> namedConflicts() {
+        return List.copyOf(namedConflicts);
+    }
+
+    /** The {@link #newer} keys whose flushed values were stored under the prefix. */
+    long copied() {
+        return copied;
     }
 
     /** Keys that are still kept, because their slots now belong to another node. */
@@ -134,6 +177,7 @@ final class KeyReturn {
                 } finally {
                     left.addFirst(table);
                 }
+                table.rewind();
                 if (table.first() == SlotStore.NONE) {
                     flushed.putBack(left.removeFirst());
                 }
@@ -141,6 +185,7 @@ final class KeyReturn {
             awaitSafe(commands);
         } finally {
             left.forEach(flushed::putBack);
+            endedMs = clock.unixMs();
             running = false;
         }
     }
@@ -166,19 +211,35 @@ final class KeyReturn {
         return stopped ? null : flushed.take(begunMs);
     }
 
+    /** Only the latest flush of a store replaces keys. An earlier one would overwrite what has just come back. */
     private void bringBack(DetachedTable table, BackgroundCommands commands, MovedKeys moved) {
-        int slot = table.store().slot();
+        Pass first = options.replace() && visited.add(table.store()) ? Pass.REPLACING : Pass.MISSING;
+        if (walk(table, first, commands, moved) && options.prefix() != null) {
+            table.rewind();
+            walk(table, Pass.COPYING, commands, moved);
+        }
+    }
+
+    /** Returns whether it has reached the end of the table. */
+    private boolean walk(DetachedTable table, Pass pass, BackgroundCommands commands, MovedKeys moved) {
+        SlotStore store = table.store();
         long progressNanos = clock.nanos();
         while (!stopped && table.first() != SlotStore.NONE) {
             ClusterView cluster = view.get();
-            boolean away = cluster != null && !cluster.isMine(slot);
-            NodeView owner = away ? cluster.owner(slot) : null;
-            if (away && (!alsoMoved || owner == null || !keyspace.numbers().areDistributed(table.store().database()))) {
+            boolean away = cluster != null && !cluster.isMine(store.slot());
+            if (away && (!options.moved() || cluster.owner(store.slot()) == null || !keyspace.numbers().areDistributed(store.database()))) {
                 elsewhere += table.size();
-                return;
+                return false;
             }
-            String refusal = needsParts(table.store(), table.first()) ? bringBackInParts(table, owner, commands, moved)
-                    : owner == null ? write(table, commands) : send(table, owner, moved);
+            String refusal;
+            try {
+                refusal = FlushedKey.needsParts(store, table.first()) ? bringBackInParts(table, pass, commands, moved)
+                        : away || pass == Pass.COPYING ? send(table, pass, commands, moved) : write(table, pass, commands);
+            } catch (HeldLongException _) {
+                refusal = "a script is busy";
+            } catch (IOException failure) {
+                refusal = String.valueOf(failure.getMessage());
+            }
             if (refusal.isEmpty()) {
                 progressNanos = clock.nanos();
             } else if (clock.nanos() - progressNanos > TIMEOUT_NANOS) {
@@ -188,12 +249,13 @@ final class KeyReturn {
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
+        return !stopped;
     }
 
     // ---- keys of this node's slots
 
     /** Writes some keys. Returns why the node does not accept them at this moment, or an empty text. */
-    private String write(DetachedTable table, BackgroundCommands commands) {
+    private String write(DetachedTable table, Pass pass, BackgroundCommands commands) {
         if (commands.memoryRefusal() != null) {
             stop("the memory is full");
             return "";
@@ -204,7 +266,7 @@ final class KeyReturn {
         }
         int database = table.store().database();
         if (database < 0) {
-            stop("the node has other data now");
+            stop(OTHER_DATA);
             return "";
         }
         commands.select(database);
@@ -213,138 +275,213 @@ final class KeyReturn {
             boolean ran = commands.holdsLease() && commands.inOwnSlot(table.store().slot(), () -> {
                 // SWAPDB may have given the keys another database meanwhile
                 if (table.store().database() == database) {
-                    writeSome(table, commands, arena);
+                    writeSome(table, pass, commands, arena);
                 }
             });
             return ran ? "" : "the node does not accept writes";
         }
     }
 
-    private void writeSome(DetachedTable table, BackgroundCommands commands, Arena arena) {
+    private void writeSome(DetachedTable table, Pass pass, BackgroundCommands commands, Arena arena) {
         long bytes = 0;
-        for (int i = 0; i < KEYS_UNDER_ONE_LOCK && bytes < BYTES_UNDER_ONE_LOCK; i++) {
+        for (int i = 0; i < KEYS_UNDER_ONE_LOCK && bytes < BYTES_UNDER_ONE_LOCK && !stopped; i++) {
             long record = table.first();
-            if (record == SlotStore.NONE || needsParts(table.store(), record)) {
+            if (record == SlotStore.NONE || FlushedKey.needsParts(table.store(), record)) {
                 return;
             }
-            if (isDamaged(table.store(), record)) {
-                faults.leftOut("UNDO", DamagedKeys.shown(table.store(), record));
-            } else if (!isExpired(table.store(), record)) {
-                if (needsEviction(table.store(), record, commands)) {
-                    stop(WOULD_EVICT);
-                    return;
-                }
-                Request request = InternalRequests.of(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
-                bytes += request.size();
-                String refusal = commands.repeat(restore, request);
-                if (!count(table, record, refusal == null ? "" : refusal)) {
-                    stop(String.valueOf(refusal));
-                    return;
-                }
-                if (refusal != null) {
-                    indexes.add(table.store(), record, commands, arena);
-                }
+            if (!discardIfUnusable(table, record)) {
+                bytes += writeOne(FlushedKey.of(table, record, pass == Pass.REPLACING), pass, commands, arena);
             }
-            table.freeFirst();
         }
     }
 
-    /** A key that a client has written since needs no room, because it stays as it is. */
-    private static boolean needsEviction(SlotStore store, long record, BackgroundCommands commands) {
-        MemorySegment key = store.memory().asSlice(store.keyOffset(record), store.keyLength(record));
-        return commands.wouldEvict(store.database(), key, store.memoryUsage(record))
-                && store.find(key, 0, store.keyLength(record)) == SlotStore.NONE;
+    /** Returns the size of the request. */
+    private long writeOne(FlushedKey key, Pass pass, BackgroundCommands commands, Arena arena) {
+        if (needsEviction(key, commands)) {
+            stop(WOULD_EVICT);
+            return 0;
+        }
+        List<MemorySegment> words = key.restore(arena);
+        Request request = request(words, arena);
+        String refusal = commands.repeat(restore, request);
+        if (refusal == null) {
+            stored(key, pass, key.attributes().stream().map(attribute -> runLocked(attribute, commands, arena)).toList());
+        } else if (!exists(refusal)) {
+            stop(refusal);
+        } else {
+            existing(key, pass, ReturnedIndexes.merge(key, pass == Pass.REPLACING, commands, arena)
+                    || key.equalsSuccessor(words.get(PAYLOAD), arena));
+        }
+        return request.size();
     }
 
-    // ---- keys of slots that belong to another node now
+    /** A key that a client has written since needs no room if it stays as it is. */
+    private static boolean needsEviction(FlushedKey key, BackgroundCommands commands) {
+        int database = key.store().database();
+        if (!commands.wouldEvict(database, key.name(), key.bytes())) {
+            return false;
+        }
+        long present = key.successor();
+        long growth = present == SlotStore.NONE ? key.bytes() : key.replaces() ? key.bytes() - key.store().memoryUsage(present) : 0;
+        return growth > 0 && commands.wouldEvict(database, key.name(), growth);
+    }
 
-    /** Sends some keys to the owner of their slot. Returns why it has not stored all of them, or an empty text. */
-    private String send(DetachedTable table, NodeView owner, MovedKeys moved) {
+    // ---- keys of slots that belong to another node now, and copies, which belong to any slot
+
+    /** Sends some keys to the owners of their slots. Returns why they have not stored all of them, or an empty text. */
+    private String send(DetachedTable table, Pass pass, BackgroundCommands commands, MovedKeys moved) throws IOException {
         SlotStore store = table.store();
         try (Arena arena = Arena.ofConfined()) {
-            List<Long> records = table.first(MovedKeys.REQUESTS_MAX);
+            List<Shipment> shipments = new ArrayList<>();
             List<List<MemorySegment>> requests = new ArrayList<>();
             StripeLock lock = keyspace.lock(store.slot());
             lock.lock();
             try {
                 long bytes = 0;
-                for (int i = 0; i < records.size() && bytes < BYTES_UNDER_ONE_LOCK && !needsParts(store, records.get(i))
-                        && !isDamaged(store, records.get(i)); i++) {
-                    requests.add(arguments(store, records.get(i), arena));
-                    bytes += requests.getLast().stream().mapToLong(MemorySegment::byteSize).sum();
+                for (long record : table.first(MovedKeys.REQUESTS_MAX)) {
+                    if (bytes >= BYTES_UNDER_ONE_LOCK || FlushedKey.needsParts(store, record)) {
+                        break;
+                    }
+                    if (!discardIfUnusable(table, record)) {
+                        shipments.add(shipment(table, record, pass, arena));
+                        requests.add(shipments.getLast().key().restore(arena));
+                        bytes += requests.getLast().stream().mapToLong(MemorySegment::byteSize).sum();
+                    }
                 }
             } finally {
                 lock.unlock();
             }
-            if (requests.isEmpty()) {
-                faults.leftOut("UNDO", DamagedKeys.shown(store, records.getFirst()));
-                table.freeFirst();
-                return "";
+            String[] refusals = deliver(shipments, requests, commands, moved);
+            String first = "";
+            for (int i = 0; i < refusals.length; i++) {
+                String refusal = settle(shipments.get(i), pass, refusals[i], commands, moved);
+                first = first.isEmpty() ? refusal : first;
             }
-            List<String> refusals = moved.send(owner, keyspace.numbers().forClients(store.database()), requests).stream()
-                    .map(KeyReturn::errorOf).toList();
-            for (int i = 0; i < refusals.size(); i++) {
-                // the owner accepts expired keys, but does not store them
-                if (!isExpired(store, records.get(i)) && !count(table, records.get(i), refusals.get(i))) {
-                    return owner.address() + ": " + refusals.get(i);
-                }
-                table.freeFirst();
-            }
-            return "";
-        } catch (HeldLongException _) {
-            return "a script is busy";
-        } catch (IOException failure) {
-            return owner.address() + ": " + failure.getMessage();
+            return first;
         }
+    }
+
+    private Shipment shipment(DetachedTable table, long record, Pass pass, Arena arena) throws IOException {
+        int database = table.store().database();
+        if (database < 0) {
+            stop(OTHER_DATA);
+            throw new IOException(OTHER_DATA);
+        }
+        FlushedKey key = FlushedKey.of(table, record, pass == Pass.REPLACING);
+        MemorySegment prefix = options.prefix();
+        if (pass == Pass.COPYING && prefix != null) {
+            key = key.withPrefix(prefix, options.withLabels(), arena);
+        }
+        int slot = keyspace.numbers().slotOf(database, key.name(), 0, key.nameLength());
+        ClusterView cluster = view.get();
+        if (cluster == null || cluster.isMine(slot)) {
+            return new Shipment(key, slot, null);
+        }
+        NodeView owner = cluster.owner(slot);
+        if (owner == null) {
+            throw new IOException("slot " + slot + " has no owner");
+        }
+        return new Shipment(key, slot, owner);
+    }
+
+    /** Runs a request for each key, in one round trip for each owner. Returns the error of each request, or an empty text. */
+    private String[] deliver(List<Shipment> shipments, List<List<MemorySegment>> requests, BackgroundCommands commands, MovedKeys moved) {
+        Map<NodeId, List<Integer>> byOwner = new HashMap<>();
+        List<List<Integer>> batches = new ArrayList<>();
+        for (int i = 0; i < shipments.size(); i++) {
+            NodeView owner = shipments.get(i).owner();
+            if (owner == null) {
+                batches.add(List.of(i));
+            } else {
+                byOwner.computeIfAbsent(owner.id(), _ -> new ArrayList<>()).add(i);
+            }
+        }
+        batches.addAll(byOwner.values());
+        String[] refusals = new String[shipments.size()];
+        for (List<Integer> batch : batches) {
+            Shipment first = shipments.get(batch.getFirst());
+            try {
+                if (first.owner() == null) {
+                    requireRoom(first.key(), commands);
+                }
+                List<Frame> replies = call(first, batch.stream().map(requests::get).toList(), commands, moved);
+                for (int i = 0; i < batch.size(); i++) {
+                    refusals[batch.get(i)] = errorOf(replies.get(i));
+                }
+            } catch (IOException failure) {
+                batch.forEach(i -> refusals[i] = String.valueOf(failure.getMessage()));
+            }
+        }
+        return refusals;
+    }
+
+    /** Handles the owner's reply to a key. Returns why the key has to wait, or an empty text. */
+    private String settle(Shipment shipment, Pass pass, String refusal, BackgroundCommands commands, MovedKeys moved) {
+        FlushedKey key = shipment.key();
+        if (refusal.isEmpty()) {
+            List<List<MemorySegment>> attributes = key.attributes();
+            try {
+                stored(key, pass, attributes.isEmpty() ? List.of() : call(shipment, attributes, commands, moved));
+            } catch (IOException failure) {
+                stored(key, pass, List.of(new Frame.ErrorFrame(String.valueOf(failure.getMessage()))));
+            }
+        } else if (!exists(refusal)) {
+            NodeView owner = shipment.owner();
+            return owner == null ? refusal : owner.address() + ": " + refusal;
+        } else if (key.table().first() == key.address()) {
+            // otherwise an earlier key has to wait, and this one is sent again with it
+            existing(key, pass, false);
+        }
+        return "";
+    }
+
+    private List<Frame> call(Shipment shipment, List<List<MemorySegment>> requests, BackgroundCommands commands, MovedKeys moved)
+            throws IOException {
+        SlotStore store = shipment.key().store();
+        NodeView owner = shipment.owner();
+        int database = store.database();
+        if (database < 0) {
+            throw new IOException(OTHER_DATA);
+        }
+        return owner == null ? requests.stream().map(request -> runHere(store, shipment.slot(), request, commands)).toList()
+                : moved.send(owner, keyspace.numbers().forClients(database), requests);
     }
 
     // ---- long compressed lists and streams
 
-    private static boolean needsParts(SlotStore store, long record) {
-        return store.savedBytes(record) > RestoreParts.WHOLE_BYTES_MAX;
-    }
-
     /** As {@link #write} or {@link #send}, for the first key. It reads the value without a lock, as a snapshot does. */
-    private String bringBackInParts(DetachedTable table, @Nullable NodeView owner, BackgroundCommands commands, MovedKeys moved) {
+    private String bringBackInParts(DetachedTable table, Pass pass, BackgroundCommands commands, MovedKeys moved) throws IOException {
         SlotStore store = table.store();
         long record = table.first();
-        int database = store.database();
-        if (isDamaged(store, record)) {
-            faults.leftOut("UNDO", DamagedKeys.shown(store, record));
-        } else if (!isExpired(store, record)) {
-            String missing = commands.missing(List.of("EXISTS", "EXPIRE", "PERSIST", "PEXPIREAT", "RENAMENX", "UNLINK"));
-            if (missing != null || database < 0) {
-                stop(missing == null ? "the node has other data now" : "rename-command has removed " + missing);
+        if (discardIfUnusable(table, record)) {
+            return "";
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            Shipment shipment = shipment(table, record, pass, arena);
+            FlushedKey key = shipment.key();
+            String missing = commands.missing(
+                    List.of("EXISTS", "EXPIRE", "PERSIST", "PEXPIREAT", key.replaces() ? "RENAME" : "RENAMENX", "UNLINK"));
+            if (missing != null) {
+                stop("rename-command has removed " + missing);
                 return "";
             }
-            try {
-                String refusal = errorOf(StagedRestore.run(store.key(record), "undo" + begunMs, (temporary, receiver) -> {
-                    if (owner == null) {
-                        requireRoom(store, record, commands);
-                    }
-                    writeParts(store, record, temporary, receiver);
-                }, store.expiry(record), false, request -> owner == null ? runHere(store, request, commands)
-                        : moved.send(owner, keyspace.numbers().forClients(database), List.of(request)).getFirst()));
-                if (!count(table, record, refusal)) {
-                    return refusal;
+            Frame reply = StagedRestore.run(key.name().toArray(ValueLayout.JAVA_BYTE), "undo" + begunMs, (temporary, receiver) -> {
+                if (shipment.owner() == null) {
+                    requireRoom(key, commands);
                 }
-            } catch (IOException failure) {
-                return String.valueOf(failure.getMessage());
-            }
+                writeParts(store, record, temporary, receiver);
+            }, store.expiry(record), key.replaces(), request -> call(shipment, List.of(request), commands, moved).getFirst());
+            return settle(shipment, pass, errorOf(reply), commands, moved);
         }
-        table.freeFirst();
-        return "";
     }
 
     /** The flushed value stays in memory until its copy is complete. */
-    private static void requireRoom(SlotStore store, long record, BackgroundCommands commands) throws IOException {
-        long bytes = store.memoryUsage(record);
-        if (commands.memoryRefusal() != null
-                || commands.wouldEvict(store.database(), store.memory().asSlice(store.keyOffset(record), store.keyLength(record)), bytes)) {
+    private static void requireRoom(FlushedKey key, BackgroundCommands commands) throws IOException {
+        if (commands.memoryRefusal() != null || commands.wouldEvict(key.store().database(), key.name(), key.bytes())) {
             throw new IOException(WOULD_EVICT);
         }
-        if (!commands.hasMemoryForBuffers(bytes)) {
-            throw new IOException("a copy of the key " + DamagedKeys.shown(store, record) + " does not fit. Add memory");
+        if (!commands.hasMemoryForBuffers(key.bytes())) {
+            throw new IOException("a copy of the key " + DamagedKeys.shown(key.store(), key.address()) + " does not fit. Add memory");
         }
     }
 
@@ -368,15 +505,15 @@ final class KeyReturn {
     }
 
     /** SWAPDB moves the temporary key together with the store. */
-    private static Frame runHere(SlotStore store, List<MemorySegment> words, BackgroundCommands commands) {
+    private static Frame runHere(SlotStore store, int slot, List<MemorySegment> words, BackgroundCommands commands) {
         Frame[] reply = {new Frame.ErrorFrame("the node does not accept writes")};
         int database = store.database();
         if (database >= 0 && commands.holdsLease()) {
             commands.select(database);
             try (Arena arena = Arena.ofConfined()) {
-                commands.inOwnSlot(store.slot(), () -> {
+                commands.inOwnSlot(slot, () -> {
                     if (store.database() == database) {
-                        reply[0] = commands.run(InternalRequests.of(arena, words.toArray(MemorySegment[]::new)));
+                        reply[0] = runLocked(words, commands, arena);
                     }
                 });
             }
@@ -386,12 +523,22 @@ final class KeyReturn {
 
     // ---- all keys
 
+    private static Request request(List<MemorySegment> words, Arena arena) {
+        return InternalRequests.of(arena, words.toArray(MemorySegment[]::new));
+    }
+
+    private static Frame runLocked(List<MemorySegment> words, BackgroundCommands commands, Arena arena) {
+        Request request = request(words, arena);
+        String missing = commands.missing(List.of(request.toText(0)));
+        return missing == null ? commands.run(request) : new Frame.ErrorFrame("rename-command has removed " + missing);
+    }
+
     private static String errorOf(Frame reply) {
         return reply.isError() ? reply.text() : "";
     }
 
-    private static boolean isDamaged(SlotStore store, long record) {
-        return !ValueCheck.isIntact(DataTypes.KINDS.of(store, record), store, record);
+    private static boolean exists(String refusal) {
+        return refusal.startsWith("BUSYKEY");
     }
 
     private boolean isExpired(SlotStore store, long record) {
@@ -399,22 +546,54 @@ final class KeyReturn {
         return expiryMs >= 0 && expiryMs <= clock.unixMs();
     }
 
-    /** Counts the reply to a RESTORE, which is an error or an empty text. Returns false if the key has to wait. */
-    private boolean count(DetachedTable table, long record, String refusal) {
-        boolean exists = refusal.startsWith("BUSYKEY");
-        if (table.counts(record)) {
-            restored += refusal.isEmpty() ? 1 : 0;
-            newer += exists ? 1 : 0;
+    /** Frees a key that is damaged or has expired. Returns whether it has done so. */
+    private boolean discardIfUnusable(DetachedTable table, long record) {
+        if (FlushedKey.isDamaged(table.store(), record)) {
+            faults.leftOut("UNDO", DamagedKeys.shown(table.store(), record));
+        } else if (!isExpired(table.store(), record)) {
+            return false;
         }
-        return refusal.isEmpty() || exists;
+        table.remove(record);
+        return true;
     }
 
-    /** The RESTORE that writes a key. */
-    private static List<MemorySegment> arguments(SlotStore store, long record, Arena arena) {
-        MemorySegment payload = ValuePayload.of(store, record, false, arena);
-        MemorySegment key = store.memory().asSlice(store.keyOffset(record), store.keyLength(record));
-        String expiryMs = Long.toString(Math.max(0, store.expiry(record)));
-        return List.of(MemorySegment.ofArray(RESTORE), key, MemorySegment.ofArray(expiryMs.getBytes(StandardCharsets.US_ASCII)), payload,
-                MemorySegment.ofArray(ABSTTL));
+    /**
+     * The owner has the value of a key. If it has refused the attributes, the flushed key stays, so that REPLACE can complete it.
+     *
+     * @param replies to the {@link FlushedKey#attributes}
+     */
+    private void stored(FlushedKey key, Pass pass, List<Frame> replies) {
+        String refusal = replies.stream().filter(Frame::isError).map(Frame::text)
+                .filter(error -> WITHOUT_ATTRIBUTES.stream().noneMatch(error::startsWith)).findFirst().orElse(null);
+        if (refusal != null && !isExpired(key.store(), key.address())) {
+            stop("the key " + DamagedKeys.shown(key.store(), key.address()) + " is back without its BLESS or LIMIT: " + refusal);
+            return;
+        }
+        if (key.table().counts(key.address())) {
+            restored += pass == Pass.COPYING ? 0 : 1;
+            copied += pass == Pass.COPYING ? 1 : 0;
+        }
+        key.table().remove(key.address());
+    }
+
+    /**
+     * The name of the first key is taken.
+     *
+     * @param redundant whether the present key has all that the flushed one has
+     */
+    private void existing(FlushedKey key, Pass pass, boolean redundant) {
+        boolean counts = key.table().counts(key.address());
+        newer += counts && pass != Pass.COPYING ? 1 : 0;
+        if (redundant || !counts) {
+            key.table().remove(key.address());
+            return;
+        }
+        if (pass == Pass.COPYING || options.prefix() == null) {
+            if (conflicts < NAMED_CONFLICTS_MAX) {
+                namedConflicts.add(DamagedKeys.shown(key.store(), key.address()));
+            }
+            conflicts += 1;
+        }
+        key.table().skipFirst();
     }
 }

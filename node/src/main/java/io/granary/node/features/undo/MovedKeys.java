@@ -11,8 +11,9 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
 /** Stores flushed keys at the nodes that own their slots now. For one thread. */
 public final class MovedKeys implements AutoCloseable {
@@ -24,9 +25,9 @@ public final class MovedKeys implements AutoCloseable {
     private static final int NO_DATABASE = -1;
 
     private final NodeConnector nodes;
-    private @Nullable NodeConnection connection;
-    private @Nullable NodeId connected;
-    private int selected = NO_DATABASE;
+    private final Map<NodeId, NodeConnection> connections = new HashMap<>();
+    /** The database that each connection has selected. */
+    private final Map<NodeId, Integer> selected = new HashMap<>();
     /** Bytes of requests that are sent together. A large value needs several chunks, so it never lies in the heap as a whole. */
     private final byte[] chunk = new byte[CHUNK_BYTES];
     private int filled;
@@ -44,9 +45,9 @@ public final class MovedKeys implements AutoCloseable {
     List<Frame> send(NodeView owner, int database, List<List<MemorySegment>> requests) throws IOException {
         NodeConnection target = connection(owner);
         try {
-            if (selected != database) {
+            if (selected.getOrDefault(owner.id(), NO_DATABASE) != database) {
                 target.order(TIMEOUT_MS, "SELECT", Integer.toString(database));
-                selected = database;
+                selected.put(owner.id(), database);
             }
             RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(target, bytes));
             for (List<MemorySegment> request : requests) {
@@ -73,14 +74,15 @@ public final class MovedKeys implements AutoCloseable {
     }
 
     private NodeConnection connection(NodeView owner) throws IOException {
-        NodeConnection open = connection;
-        if (open != null && open.isOpen() && owner.id().equals(connected)) {
+        NodeConnection open = connections.get(owner.id());
+        if (open != null && open.isOpen()) {
             return open;
         }
-        close();
+        if (open != null) {
+            close();
+        }
         NodeConnection target = nodes.open(owner, REQUESTS_MAX);
-        connection = target;
-        connected = owner.id();
+        connections.put(owner.id(), target);
         return target;
     }
 
@@ -103,12 +105,9 @@ public final class MovedKeys implements AutoCloseable {
 
     @Override
     public void close() {
-        NodeConnection open = connection;
-        if (open != null) {
-            open.close();
-        }
-        connection = null;
-        selected = NO_DATABASE;
+        connections.values().forEach(NodeConnection::close);
+        connections.clear();
+        selected.clear();
         filled = 0;
     }
 }

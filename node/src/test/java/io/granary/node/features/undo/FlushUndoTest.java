@@ -17,11 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** UNDO FLUSHALL brings deleted keys back, as ordinary writes. */
 @Timeout(180)
@@ -56,8 +58,9 @@ class FlushUndoTest {
     }
 
     /** Undoes the flushes, and returns the number of keys that are back. */
-    private static long undo(Connection client) {
-        assertThat(client.ask("UNDO", "FLUSHALL").text()).isEqualTo("OK");
+    private static long undo(Connection client, String... options) {
+        String[] request = Stream.concat(Stream.of("UNDO", "FLUSHALL"), Stream.of(options)).toArray(String[]::new);
+        assertThat(client.ask(request).text()).isEqualTo("OK");
         await().until(() -> number(client, "running") == 0);
         assertThat(status(client).get("problem").text()).isEmpty();
         return number(client, "restored");
@@ -291,6 +294,89 @@ class FlushUndoTest {
         }
     }
 
+    private static void run(Connection client, String... requests) {
+        for (String request : requests) {
+            assertThat(client.ask(request.split(" ")).isError()).as(request).isFalse();
+        }
+    }
+
+    private static List<String> texts(Connection client, String request) {
+        return client.ask(request.split(" ")).items().stream().map(Frame::text).toList();
+    }
+
+    /** The application creates a series and a stream again, without labels, rule and group. */
+    private static void flushUnderAnApplication(Connection client) {
+        run(client, "TS.CREATE cpu LABELS tenant acme", "TS.CREATE sums", "TS.CREATERULE cpu sums AGGREGATION sum 100", "TS.ADD cpu 1 5",
+                "XGROUP CREATE alerts notify 0 MKSTREAM", "XADD alerts 1-1 text first", "LIMIT alerts MAXLEN 9",
+                "BLESS SET alerts NO-EVICT", "SET same value", "FLUSHALL", "TS.ADD cpu 2 7", "XADD alerts 2-1 text next", "SET same value");
+        assertThat(undo(client)).isEqualTo(1);
+        assertThat(List.of(number(client, "written_since"), number(client, "conflicts"), number(client, "deleted")))
+                .containsExactly(3L, 2L, 2L);
+        assertThat(status(client).get("conflict_keys").text().split(" ")).containsExactlyInAnyOrder("\"cpu\"", "\"alerts\"");
+        assertThat(texts(client, "GETLIMIT alerts")).isEmpty();
+    }
+
+    @Test
+    void keysThatExistAgainAreKeptUntilTheyReplaceTheNewerOnes() {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
+            flushUnderAnApplication(client);
+
+            assertThat(undo(client, "REPLACE")).isEqualTo(2);
+
+            run(client, "TS.ADD cpu 100 1");
+            assertThat(texts(client, "TS.GET sums")).containsExactly("0", "5");
+            assertThat(texts(client, "TS.QUERYINDEX tenant=acme")).containsExactly("cpu");
+            assertThat(client.cli("XREADGROUP", "GROUP", "notify", "one", "STREAMS", "alerts", ">")).contains("first");
+            assertThat(texts(client, "GETLIMIT alerts")).containsExactly("MAXLEN", "9");
+            assertThat(texts(client, "BLESS GET alerts")).containsExactly("NO-EVICT");
+            assertThat(number(client, "deleted_bytes")).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void copiesChangeLabelQueriesOnlyOnRequestAndNeverFeedLiveSeries(boolean withLabels) {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
+            flushUnderAnApplication(client);
+            run(client, "SET old:alerts taken");
+
+            undo(client, withLabels ? new String[] {"PREFIX", "old:", "WITHLABELS"} : new String[] {"PREFIX", "old:"});
+
+            assertThat(texts(client, "TS.GET old:cpu")).containsExactly("1", "5");
+            assertThat(texts(client, "TS.GET cpu")).containsExactly("2", "7");
+            assertThat(texts(client, "TS.QUERYINDEX tenant=acme")).isEqualTo(withLabels ? List.of("old:cpu") : List.of());
+            run(client, "TS.ADD old:cpu 100 1");
+            assertThat(texts(client, "TS.GET sums")).isEmpty();
+            assertThat(status(client).get("conflict_keys").text()).isEqualTo("\"alerts\"");
+
+            undo(client, "PREFIX", "older:");
+            assertThat(client.cli("XINFO", "GROUPS", "older:alerts")).contains("notify");
+            assertThat(texts(client, "GETLIMIT older:alerts")).containsExactly("MAXLEN", "9");
+            assertThat(number(client, "deleted_bytes")).isZero();
+        }
+    }
+
+    @Test
+    void eachReplacementGoesOneFlushBack() {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
+            run(client, "SET a 1", "FLUSHALL", "SET a 2", "FLUSHALL", "SET a 3");
+            for (String expected : List.of("2", "1")) {
+                undo(client, "REPLACE");
+                assertThat(client.ask("GET", "a").text()).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
+    void invalidOptionsAreRefused() {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
+            assertThat(client.cli("UNDO", "FLUSHALL", "PREFIX")).contains("syntax error");
+            assertThat(client.cli("UNDO", "FLUSHALL", "PREFIX", "")).contains("1 to 1024 bytes");
+            assertThat(client.cli("UNDO", "FLUSHALL", "PREFIX", "old:", "REPLACE")).contains("cannot be combined");
+            assertThat(client.cli("UNDO", "FLUSHALL", "WITHLABELS")).contains("needs PREFIX");
+        }
+    }
+
     /** A node at its limit accepts new data at once after FLUSHALL, and brings the keys back if they still fit. */
     @Test
     void theMemoryOfDeletedKeysIsFreeForNewOnes() {
@@ -374,6 +460,14 @@ class FlushUndoTest {
             assertThat(client.ask("FT._LIST").items().stream().map(Frame::text)).containsExactlyInAnyOrder("books", "years");
             assertThat(client.ask("FT.SEARCH", "shelf", "river", "NOCONTENT").items().getLast().text()).isEqualTo("book:1");
             assertThat(client.ask("FT.SEARCH", "years", "@year:[1999 1999]", "NOCONTENT").items().getLast().text()).isEqualTo("book:1");
+            assertThat(number(client, "conflicts")).isEqualTo(1);
+
+            run(client, "FT.CREATE newest PREFIX 1 book: SCHEMA year NUMERIC");
+            undo(client, "REPLACE");
+
+            assertThat(texts(client, "FT._LIST")).containsExactlyInAnyOrder("books", "years", "newest");
+            await().untilAsserted(() -> assertThat(texts(client, "FT.SEARCH years river NOCONTENT")).contains("book:1"));
+            assertThat(number(client, "deleted")).isZero();
         }
     }
 }
