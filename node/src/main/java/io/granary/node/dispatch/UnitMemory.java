@@ -61,6 +61,21 @@ public final class UnitMemory extends AllocationGate {
     private static final long RESERVE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RESERVE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** How far a unit has got. */
+    private enum Phase {
+        /** The unit has not needed this class, so nothing has to be reset at its end. */
+        UNTOUCHED,
+        /** It has had no effect. */
+        REPEATABLE,
+        /** It is dropped, and its client repeats it after a claim. */
+        STARTING_OVER,
+        /** It has used up state that a second attempt would need, although it has not written. */
+        UNREPEATABLE,
+        /** It has changed the connection or the server, as SELECT does. */
+        HAD_EFFECT,
+        CHANGED_DATA
+    }
+
     private final NodeCall call;
     private final DispatchServices services;
     private final MemoryBudget budget;
@@ -76,20 +91,16 @@ public final class UnitMemory extends AllocationGate {
     /** What scripts have added since the last recount of the budget. */
     private long uncountedBytes;
 
-    /** Whether the unit may have changed the following fields. */
-    private boolean dirty;
-    private boolean wrote;
-    /** As {@link #wrote()}, but not for effects on the connection or the server, such as that of SELECT. */
-    private boolean changedData;
+    private Phase phase = Phase.UNTOUCHED;
+    /** Whether the latest command has been refused memory. */
     private boolean refused;
     private long refusals;
+    /** The kind of the next garbage collection before a write. */
+    private Refusal nextCollection = Refusal.FIRST;
+    /** For how long a script waits for the reserve; 0 after it has waited in vain. */
+    private long reserveWaitNanos = RESERVE_WAIT_NANOS;
     /** The free memory that the unit has first lacked; 0 if it has lacked none. */
     private long lackedBytes;
-    private boolean startsOver;
-    /** Whether the unit has used up state that a second attempt would need, although it has not written. */
-    private boolean unrepeatable;
-    private boolean waitedInVain;
-    private boolean reclaimed;
     /** Whether the latest command has allocated a long buffer. */
     private boolean buffered;
     private long reservedBytes;
@@ -129,7 +140,7 @@ public final class UnitMemory extends AllocationGate {
 
     void leave() {
         depth--;
-        if (dirty) {
+        if (phase != Phase.UNTOUCHED) {
             if (buffered) {
                 running().clearBuffers();
             }
@@ -144,18 +155,14 @@ public final class UnitMemory extends AllocationGate {
         if (reservedBytes > 0) {
             budget.reserve(-reservedBytes);
         }
-        if (!startsOver && !call.isOfWokenClient() && call.caller() instanceof ClientSession client && !client.trusted()) {
+        if (phase != Phase.STARTING_OVER && !call.isOfWokenClient() && call.caller() instanceof ClientSession client && !client.trusted()) {
             client.suspension().forgetClaim();
         }
-        dirty = false;
-        wrote = false;
-        changedData = false;
-        waitedInVain = false;
-        reclaimed = false;
+        phase = Phase.UNTOUCHED;
+        reserveWaitNanos = RESERVE_WAIT_NANOS;
+        nextCollection = Refusal.FIRST;
         refusals = 0;
         lackedBytes = 0;
-        startsOver = false;
-        unrepeatable = false;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
@@ -170,9 +177,19 @@ public final class UnitMemory extends AllocationGate {
         grantedPartBytes = LARGE_BYTES;
     }
 
+    private void advanceTo(Phase least) {
+        if (!hasReached(least)) {
+            phase = least;
+        }
+    }
+
+    private boolean hasReached(Phase least) {
+        return phase.compareTo(least) >= 0;
+    }
+
     private void admitWrite(Command<NodeCall> command, int slot) {
         NodeCall running = running();
-        if (!wrote && (Demands.overdraws(command, running.request()) || addsExpiryNearLimit(command, slot))) {
+        if (!wrote() && (Demands.overdraws(command, running.request()) || addsExpiryNearLimit(command, slot))) {
             requireAllowance();
         }
         if (demands.of(command) == null) {
@@ -194,7 +211,7 @@ public final class UnitMemory extends AllocationGate {
 
     /** Begins a command inside EXEC or a script. */
     void beginInner(NodeCall inner, Command<?> command) {
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         refused = false;
         interruptible = false;
         grantedPartBytes = LARGE_BYTES;
@@ -208,8 +225,9 @@ public final class UnitMemory extends AllocationGate {
         // a script tells of its effects by its own commands
         boolean hasEffect = ofScript != null ? (command.flagBits() & Admission.WRITES) != 0
                 : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT) && !STATELESS.contains(command.name());
-        wrote |= hasEffect && (completed || running().changes() > 0);
-        changedData |= wrote && command.is(CommandFlag.WRITE);
+        if (wrote() || (hasEffect && (completed || running().changes() > 0))) {
+            advanceTo(command.is(CommandFlag.WRITE) ? Phase.CHANGED_DATA : Phase.HAD_EFFECT);
+        }
         // the script continues, and may be ended while it writes its own reply
         interruptible = ofScript != null;
         ofScript = null;
@@ -217,7 +235,7 @@ public final class UnitMemory extends AllocationGate {
 
     /** Whether the unit has had an effect, so that it can no longer be refused as a whole. */
     public boolean wrote() {
-        return wrote;
+        return hasReached(Phase.HAD_EFFECT);
     }
 
     /** Whether the latest command has been refused memory. */
@@ -228,7 +246,7 @@ public final class UnitMemory extends AllocationGate {
     /** Returns whether an error of the latest command or script is for lack of memory. After a write, the operator learns of it. */
     public boolean failedForMemory(String error) {
         boolean forMemory = refused || error.contains(JavaHeap.ADVICE);
-        if (forMemory && changedData) {
+        if (forMemory && phase == Phase.CHANGED_DATA) {
             budget.report().noteAbort();
         }
         return forMemory;
@@ -239,47 +257,48 @@ public final class UnitMemory extends AllocationGate {
     /** Whether a lack of memory before the first effect would let the unit start over. */
     private boolean mayStartOver() {
         // a suspended script has given up its request, and a woken client's command runs on another event loop
-        return applies() && !unrepeatable && !call.isOfWokenClient() && call.caller() instanceof ClientSession client
+        return applies() && !hasReached(Phase.UNREPEATABLE) && !call.isOfWokenClient() && call.caller() instanceof ClientSession client
                 && client.suspension().blocked() == null && !client.relocation().replaying() && budget.claims().arePossible();
     }
 
     /** Whether a transaction may start over, and therefore has to watch its keys until it ends. */
     public boolean keepsWatches() {
-        dirty = true;
-        unrepeatable = !mayStartOver();
-        return !unrepeatable;
+        advanceTo(mayStartOver() ? Phase.REPEATABLE : Phase.UNREPEATABLE);
+        return !hasReached(Phase.UNREPEATABLE);
     }
 
     /** See {@link SlotCall#preventRepetition}. */
     void preventRepetition() {
-        dirty = true;
-        unrepeatable = true;
+        advanceTo(Phase.UNREPEATABLE);
     }
 
     /** Whether {@link #startsOver} may return true. */
     boolean hasLacked() {
-        return lackedBytes > 0 || startsOver;
+        return lackedBytes > 0 || phase == Phase.STARTING_OVER;
     }
 
     /** Called when a command ends. Returns whether its unit has to be dropped, because the client waits for memory and then repeats it. */
     public boolean startsOver() {
-        return (lackedBytes > 0 && depth == 1 && awaitMemory()) || startsOver;
+        if (lackedBytes > 0 && depth == 1) {
+            awaitMemory();
+        }
+        return phase == Phase.STARTING_OVER;
     }
 
-    private boolean awaitMemory() {
+    private void awaitMemory() {
         long bytes = lackedBytes;
         lackedBytes = 0;
-        startsOver = false;
-        if (!wrote && call.changes() == 0 && mayStartOver()) {
+        if (phase == Phase.REPEATABLE && call.changes() == 0 && mayStartOver()) {
             UnitKeys keys = new UnitKeys(call, services);
-            startsOver = call.session().suspension().awaitMemory(budget.claims(), bytes, keys.needBytesMax(), keys.hashes());
+            if (call.session().suspension().awaitMemory(budget.claims(), bytes, keys.needBytesMax(), keys.hashes())) {
+                phase = Phase.STARTING_OVER;
+            }
         }
-        return startsOver;
     }
 
     /** Notes that the unit needs so many bytes of free memory. Later needs may be mere consequences of the first one. */
     void noteLack(long bytes) {
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         lackedBytes = lackedBytes == 0 ? Math.max(1, bytes) : lackedBytes;
     }
 
@@ -288,7 +307,7 @@ public final class UnitMemory extends AllocationGate {
      * never fit or exceeds a limit of the client.
      */
     void measureReply(Command<NodeCall> command, int slot) {
-        if (lackedBytes == 0 || wrote || !Demands.isPlainRead(command) || !mayStartOver()) {
+        if (lackedBytes == 0 || !Demands.isPlainRead(command) || !mayStartOver()) {
             return;
         }
         NodeCall running = running();
@@ -337,7 +356,7 @@ public final class UnitMemory extends AllocationGate {
      */
     public void admitScriptWrite(long grownBytes, long netBytes, long requestBytes, Runnable pause) {
         addedBytes += grownBytes;
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         uncountedBytes += grownBytes + requestBytes;
         if (uncountedBytes > MemoryBudget.SMALL_BYTES) {
             // a pipeline of small scripts must not outrun the growth allowance
@@ -351,7 +370,7 @@ public final class UnitMemory extends AllocationGate {
             if (applies() && outgrowsLog(neededBytes)) {
                 passOnEffects(pause);
             }
-            if (applies() && changedData && netBytes + neededBytes + unseenBytes() <= budget.limit().unitBytes()) {
+            if (applies() && phase == Phase.CHANGED_DATA && netBytes + neededBytes + unseenBytes() <= budget.limit().unitBytes()) {
                 awaitReserve(neededBytes, pause);
             }
             require(neededBytes);
@@ -368,10 +387,12 @@ public final class UnitMemory extends AllocationGate {
     /** Waits while others hold the memory that a script is entitled to: the JIT compiler, or buffers that its event loop has to send. */
     private void awaitReserve(long neededBytes, Runnable pause) {
         long begunNanos = services.clock().nanos();
-        while (!waitedInVain && !fits(neededBytes)) {
+        while (reserveWaitNanos > 0 && !fits(neededBytes)) {
             pause.run();
             LockSupport.parkNanos(RESERVE_POLL_NANOS);
-            waitedInVain = services.clock().nanos() - begunNanos > RESERVE_WAIT_NANOS;
+            if (services.clock().nanos() - begunNanos > reserveWaitNanos) {
+                reserveWaitNanos = 0;
+            }
         }
     }
 
@@ -418,8 +439,8 @@ public final class UnitMemory extends AllocationGate {
         // first, so that two event loops do not count on the same free memory
         budget.reserve(bytes);
         reservedBytes += bytes;
-        dirty = true;
-        if (lacks(bytes + (wrote ? 0 : marginBytes()))) {
+        advanceTo(Phase.REPEATABLE);
+        if (wrote() ? lacks(bytes) : lacks(MemoryConsumer.WRITE, bytes + LARGE_BYTES, false)) {
             budget.reserve(-bytes);
             reservedBytes -= bytes;
             throw Errors.BEYOND_LIMIT;
@@ -435,26 +456,26 @@ public final class UnitMemory extends AllocationGate {
 
     @Override
     public boolean refuses(Use use, long bytes) {
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         buffered |= use == Use.BUFFER;
         return applies() && switch (use) {
             // the memory for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> lacks(bytes, true);
+            case JAVA_HEAP -> lacks(MemoryConsumer.REQUEST, bytes, true);
         };
     }
 
     /** A script can promote garbage faster than housekeeping collects it. */
     @Override
     public boolean reclaimFor(long bytes) {
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         if (!applies() || fits(bytes)) {
             return false;
         }
-        boolean urgent = wrote && refusals < URGENT_REFUSALS_MAX;
-        budget.ledger().releaseForRequest(urgent ? Refusal.AFTER_WRITE : reclaimed ? Refusal.REPEATED : Refusal.FIRST);
-        reclaimed = true;
+        boolean urgent = wrote() && refusals < URGENT_REFUSALS_MAX;
+        budget.ledger().releaseForRequest(urgent ? Refusal.AFTER_WRITE : nextCollection);
+        nextCollection = Refusal.REPEATED;
         return true;
     }
 
@@ -475,7 +496,7 @@ public final class UnitMemory extends AllocationGate {
         if (bytes <= grantedPartBytes || !applies()) {
             return true;
         }
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         grantedPartBytes = bytes + STEP_BYTES;
         long neededBytes = LARGE_BYTES + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT);
         return budget.request(MemoryConsumer.WRITE, neededBytes) == Grant.NOW;
@@ -493,12 +514,12 @@ public final class UnitMemory extends AllocationGate {
             // no counter sees this reply, so the latest measurement may be wrong by more than the free memory
             budget.ledger().invalidate();
         }
-        boolean spilled = isLong && depth > 0 && (!interruptible || (changedData && ofScript == null)) && spill(replies);
+        boolean spilled = isLong && depth > 0 && (!interruptible || (phase == Phase.CHANGED_DATA && ofScript == null)) && spill(replies);
         if (!interruptible) {
             return;
         }
         // A script also needs memory for the Lua values. A reply for the client stays out of the reserve, where the client would be closed.
-        long neededBytes = REPLY_STEP_BYTES + (ofScript != null ? bytes + bytes / 2 : wrote ? usableReserveBytes() : 0);
+        long neededBytes = REPLY_STEP_BYTES + (ofScript != null ? bytes + bytes / 2 : wrote() ? usableReserveBytes() : 0);
         if (isLong && !spilled && applies() && lacks(neededBytes)) {
             throw new ReplyTooLongException(NO_REPLY + " (memory-limit)");
         }
@@ -508,7 +529,7 @@ public final class UnitMemory extends AllocationGate {
         }
         // the client does not get the replies that its script reads
         if (ofScript == null && call.caller() instanceof ClientSession client && client.replies().closeIfOverLimit(bytes, !spilled)) {
-            if (!changedData) {
+            if (phase != Phase.CHANGED_DATA) {
                 noteRefusal();
             }
             throw new ReplyTooLongException("ERR the client is closed");
@@ -518,36 +539,37 @@ public final class UnitMemory extends AllocationGate {
     /** Moves the replies to disk if they come close to the reserve, and returns whether they are there. */
     private boolean spill(ReplyBuffer replies) {
         if (replySpill == null && budget.roomBytes() < REPLY_STEP_BYTES + unseenBytes()) {
-            dirty = true;
+            advanceTo(Phase.REPEATABLE);
             replySpill = services.spills().openForClient(replies.size());
         }
         MappedSpill spill = replySpill;
         return spill != null && replies.spill(chunk -> services.spills().copyReply(chunk, spill, call.caller().profile()::spilled));
     }
 
-    /** A reply that cannot be repeated keeps this distance from the reserve, where its client would be closed. */
-    private long marginBytes() {
-        return LARGE_BYTES + budget.limit().keptBytes();
-    }
-
     /** Whether the unit may take so many further bytes. It may use what it has reserved. */
     boolean fits(long bytes) {
+        return fits(MemoryConsumer.REQUEST, bytes);
+    }
+
+    /** @param consumer what the unit counts as before its first write */
+    private boolean fits(MemoryConsumer consumer, long bytes) {
         long all = bytes + unseenBytes();
-        if (budget.roomBytes() < all) {
+        if (budget.roomBytes(consumer) < all) {
             cleanup.releasePages();
         }
-        return wrote ? !outgrowsReserve(all) : budget.request(MemoryConsumer.REQUEST, all - reservedBytes) == Grant.NOW;
+        return wrote() ? !outgrowsReserve(all) : budget.request(consumer, all - reservedBytes) == Grant.NOW;
     }
 
     /** Garbage must not end a unit halfway. */
     private boolean lacks(long bytes) {
-        return lacks(bytes, wrote);
+        return lacks(MemoryConsumer.REQUEST, bytes, wrote());
     }
 
-    private boolean lacks(long bytes, boolean collectFirst) {
-        boolean lacks = (!collectFirst || reclaimFor(bytes)) && !fits(bytes);
+    private boolean lacks(MemoryConsumer consumer, long bytes, boolean collectFirst) {
+        boolean lacks = (!collectFirst || reclaimFor(bytes)) && !fits(consumer, bytes);
         if (lacks) {
-            noteLack(bytes + unseenBytes());
+            // a claim counts the free memory beside the reserve
+            noteLack(bytes + unseenBytes() + budget.limit().freeBytesFor(consumer) - budget.limit().reserveBytes());
             noteRefusal();
         }
         return lacks;
@@ -572,7 +594,7 @@ public final class UnitMemory extends AllocationGate {
     }
 
     private void noteRefusal() {
-        dirty = true;
+        advanceTo(Phase.REPEATABLE);
         refused = true;
         refusals++;
     }

@@ -95,7 +95,7 @@ public final class MemoryLimit {
     }
 
     /** The memory that a consumer has to leave free. */
-    long freeBytesFor(MemoryConsumer consumer) {
+    public long freeBytesFor(MemoryConsumer consumer) {
         return consumer.freeQuarters * stepBytes() / 2;
     }
 
