@@ -7,7 +7,9 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.info.NodeFacts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Transport;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.Shutdown;
 import io.granary.node.shared.Sharing;
 import io.granary.node.system.Clock;
@@ -53,11 +55,17 @@ record Foundation(
                 configuration.file() == null ? "" : configuration.file().toString(), configuration.flag("cluster-enabled").value(),
                 transport.word());
         Faults faults = new Faults(log, clock, shutdown, halt,
-                task -> AllocationGate.enabledIn(surroundings.memory() == null ? task
-                        : JavaHeap.within(heap, () -> SpilledBuffers.to(spills).run(task))));
+                task -> surroundings.memory() == null ? AllocationGate.enabledIn(task)
+                        : AllocationGate.enabledIn(bytes -> exceedsLimit(condition, bytes),
+                                JavaHeap.within(heap, () -> SpilledBuffers.to(spills).run(task))));
         return new Foundation(
                 configuration, surroundings, log, shutdown, sharing, condition, faults,
                 new NodeTls(configuration, clock, log, faults.threads()), names, transport, facts, random);
+    }
+
+    /** A node has to load each file that it has written, and the limit also counts memory that Linux can reclaim. */
+    private static boolean exceedsLimit(NodeCondition condition, long unclaimedBytes) {
+        return !condition.loading() && condition.budget().request(MemoryConsumer.UNCLAIMED, unclaimedBytes) != Grant.NOW;
     }
 
     NodeThreads threads() {

@@ -6,6 +6,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.GatedArena;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -31,7 +32,7 @@ final class DebugPopulation {
     }
 
     void run() {
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment key = arena.allocate(prefix.length + (long) NUMBER_BYTES_MAX);
             MemorySegment value = arena.allocate(Math.max(valueBytes, NUMBER_BYTES_MAX));
             for (long i = 0; i < count; i++) {

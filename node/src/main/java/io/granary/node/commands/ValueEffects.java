@@ -3,6 +3,7 @@ package io.granary.node.commands;
 import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
@@ -37,7 +38,7 @@ public final class ValueEffects {
             }
             return;
         }
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment payload = ValuePayload.of(store, record, false, arena);
             effects.arg("RESTORE").argCopy(memory, store.keyOffset(record), store.keyLength(record))
                     .arg(Math.max(0, expiryMs)).argCopy(payload, 0, payload.byteSize()).arg("REPLACE").arg("ABSTTL");

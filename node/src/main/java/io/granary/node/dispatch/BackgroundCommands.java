@@ -21,6 +21,8 @@ import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.OpenGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
@@ -115,6 +117,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         } catch (HeldLongException _) {
             return false;
         }
+        AllocationGate previous = AllocationGate.install(OpenGate.INSTANCE);
         try {
             if (!may.getAsBoolean()) {
                 return false;
@@ -126,6 +129,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
             step.run();
             endUnit();
         } finally {
+            AllocationGate.install(previous);
             lock.unlock();
         }
         return true;

@@ -6,6 +6,8 @@ import io.granary.node.client.Caller;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.OpenGate;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -210,6 +212,7 @@ public final class ParallelStream implements AppliedStream {
                 keyspace.stripe(stripe).takeOver();
             }
         }
+        AllocationGate previous = AllocationGate.install(OpenGate.INSTANCE);
         try {
             StreamException failed = worker.apply(in, index, caller.database(), order, bounds[part], bounds[part + 1]);
             if (failed != null) {
@@ -219,6 +222,7 @@ public final class ParallelStream implements AppliedStream {
                 metrics.assisted(bounds[part + 1] - bounds[part]);
             }
         } finally {
+            AllocationGate.install(previous);
             for (int stripe = part; stripe < keyspace.stripes(); stripe += PARTS) {
                 if (stripe == StreamApplication.OFFSET_STRIPE) {
                     keyspace.stripe(stripe).passOn();

@@ -7,6 +7,7 @@ import io.granary.slots.keyspace.Delivery;
 import io.granary.slots.keyspace.PoppedElements;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.GatedArena;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +39,7 @@ final class Requeuing {
             return false;
         }
         for (MemorySegment batch : elements.batches().reversed()) {
-            try (Arena arena = Arena.ofConfined()) {
+            try (Arena arena = new GatedArena()) {
                 Frame reply = commands.runCopied(InternalRequests.of(arena, words(command, elements, batch)));
                 if (reply instanceof Frame.ErrorFrame(String error)) {
                     return error.startsWith("WRONGTYPE");

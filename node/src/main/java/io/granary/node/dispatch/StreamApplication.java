@@ -19,6 +19,8 @@ import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.OpenGate;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -121,6 +123,16 @@ public final class StreamApplication implements AppliedStream {
 
     @Override
     public int apply(MemorySegment in, int from, int to) throws StreamException {
+        // a refused change would let the copies differ
+        AllocationGate previous = AllocationGate.install(OpenGate.INSTANCE);
+        try {
+            return applyAll(in, from, to);
+        } finally {
+            AllocationGate.install(previous);
+        }
+    }
+
+    private int applyAll(MemorySegment in, int from, int to) throws StreamException {
         execution.begin(caller);
         long begunNanos = execution.time().lapNanos();
         caller.profile().active(execution.time().nowMs());

@@ -21,6 +21,7 @@ import io.granary.slots.command.ReplyTooLongException;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.Spill;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>The body of a write cannot be interrupted at any byte of a reply or buffer. So these are forecast for a single command, too.
- * A reply that no forecast has covered is spilled. A call shares one instance with the call of its scripts.
+ * A reply or buffer that no forecast has covered is spilled. A call shares one instance with the call of its scripts.
  */
 public final class UnitMemory extends AllocationGate {
 
@@ -460,10 +461,47 @@ public final class UnitMemory extends AllocationGate {
         buffered |= use == Use.BUFFER;
         return applies() && switch (use) {
             // the memory for the request's own bytes was checked when they arrived
-            case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
+            case DATA -> bytes > 2 * running().request().extent() ? lacks(bytes) : exceedsLimit(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
             case JAVA_HEAP -> lacks(MemoryConsumer.REQUEST, bytes, true);
+            case UNCLAIMED -> hasNothingToUndo() && exceedsLimit(bytes);
         };
+    }
+
+    @Override
+    protected @Nullable Spill spill(long bytes) {
+        advanceTo(Phase.REPEATABLE);
+        buffered = true;
+        return budget.roomBytes(MemoryConsumer.ATOMIC) < bytes && !hasNothingToUndo() ? services.spills().openForClient(bytes) : null;
+    }
+
+    /** Whether the unit may end at any buffer: it has only read, or it is a write that has no forecast and has yet to create its key. */
+    private boolean hasNothingToUndo() {
+        NodeCall running = running();
+        if (wrote() || running.changes() > 0) {
+            return false;
+        }
+        return interruptible || createsKey(running);
+    }
+
+    private boolean createsKey(NodeCall running) {
+        Request request = running.request();
+        Command<NodeCall> command = services.table().find(request);
+        if (command == null || !command.is(CommandFlag.DENYOOM) || !command.hasOneKey() || demands.of(command) != null) {
+            return false;
+        }
+        int key = command.firstKey();
+        return running.store().find(request.bytes(), request.offset(key), request.length(key)) == SlotStore.NONE;
+    }
+
+    /** The last check, for memory that no forecast or claim has covered. */
+    private boolean exceedsLimit(long bytes) {
+        if (budget.request(MemoryConsumer.UNCLAIMED, bytes - (wrote() ? budget.limit().programBytes() : 0)) == Grant.NOW) {
+            return false;
+        }
+        noteLack(bytes);
+        noteRefusal();
+        return true;
     }
 
     /** A script can promote garbage faster than housekeeping collects it. */

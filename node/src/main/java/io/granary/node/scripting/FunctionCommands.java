@@ -35,6 +35,7 @@ import io.granary.slots.command.KeyRights;
 import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Reach;
 import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.memory.GatedArena;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.util.HashSet;
@@ -344,7 +345,7 @@ public final class FunctionCommands {
 
     private void dump(NodeCall call) {
         List<byte[]> codes = readable(call, true).stream().map(library -> library.code().bytes()).toList();
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             call.reply().bulk(FunctionsPayload.of(codes, codecs.packsStrings(), arena).toArray(ValueLayout.JAVA_BYTE));
         }
     }

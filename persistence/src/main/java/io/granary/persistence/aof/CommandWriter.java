@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
@@ -128,7 +129,7 @@ public final class CommandWriter implements SnapshotWriter {
         } else if (hasElements(type)) {
             elements(type, value, valueOffset, type != ValueType.SORTED_SET && encoding.hasExpiries());
         } else {
-            try (Arena arena = Arena.ofConfined()) {
+            try (Arena arena = new GatedArena()) {
                 restore(DumpPayload.of(type, encoding, value, valueOffset, valueLength, false, arena));
             }
         }
@@ -314,7 +315,7 @@ public final class CommandWriter implements SnapshotWriter {
         if (longStream != null) {
             longStream.flush();
         } else if (!parts.isEmpty()) {
-            try (Arena arena = Arena.ofConfined()) {
+            try (Arena arena = new GatedArena()) {
                 restore(DumpPayload.of(DumpPayload.Receiver.USUAL, Objects.requireNonNull(large), Objects.requireNonNull(largeHead),
                         parts::forEach, false, arena));
             }

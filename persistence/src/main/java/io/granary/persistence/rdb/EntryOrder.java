@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
@@ -34,7 +35,7 @@ final class EntryOrder {
      */
     static void forEach(MemorySegment listpack, int step, NativeSort.Order order, LongConsumer visitor) {
         long count = Listpack.count(listpack, 0) / step;
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment places = Listpack.places(listpack, count, step, arena);
             NativeSort.sort(places, count, order);
             for (long i = 0; i < count; i++) {

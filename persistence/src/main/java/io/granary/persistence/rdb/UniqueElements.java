@@ -1,6 +1,7 @@
 package io.granary.persistence.rdb;
 
 import io.granary.resp.Segments;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
@@ -27,7 +28,7 @@ final class UniqueElements {
         long places = Long.highestOneBit(Math.max(4, keys * 2 - 1)) << 1;
         PackedElement key = new PackedElement();
         PackedElement other = new PackedElement();
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment table = arena.allocate(places * Long.BYTES, Long.BYTES);
             for (long at = Listpack.first(0); !Listpack.isEnd(memory, at); at = Listpack.skip(memory, at, step)) {
                 key.read(memory, at);

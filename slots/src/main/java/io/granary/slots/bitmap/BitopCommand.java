@@ -16,6 +16,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -46,7 +47,7 @@ public final class BitopCommand {
 
     /** @param compressed whether the result is a compressed bitmap even if all sources are strings */
     static void run(SlotCall call, boolean compressed) {
-        try (Arena copies = Arena.ofConfined()) {
+        try (Arena copies = new GatedArena()) {
             run(call, compressed, copies);
         }
     }

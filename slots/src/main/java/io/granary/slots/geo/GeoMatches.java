@@ -2,6 +2,7 @@ package io.granary.slots.geo;
 
 import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
@@ -17,7 +18,7 @@ final class GeoMatches implements AutoCloseable {
     /** The number of stored values for each match: the bits of its distance, the bits of its score, its expiry, and the member. */
     private static final int STEP = 4;
 
-    private final Arena arena = Arena.ofConfined();
+    private final Arena arena = new GatedArena();
     private final NativeBytes bytes = new NativeBytes();
     private final ListpackBuilder matches = new ListpackBuilder(bytes);
     private final PackedElement member = new PackedElement();

@@ -1,5 +1,6 @@
 package io.granary.slots.keys;
 
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.Listpack;
@@ -19,7 +20,7 @@ final class SortedElements implements AutoCloseable {
      */
     private static final int STEP = 3;
 
-    private final Arena arena = Arena.ofConfined();
+    private final Arena arena = new GatedArena();
     private final NativeBytes bytes = new NativeBytes();
     private final ListpackBuilder entries = new ListpackBuilder(bytes);
     private final PackedElement element = new PackedElement();

@@ -18,6 +18,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.MultiPop;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.PoppedElements;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -228,7 +229,7 @@ public final class ListCommands {
         source.prepareRemoval(moved, 1);
         ListCursor cursor = source.from(moved, false);
         cursor.next();
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             // the element is copied, because a change may move the list that contains it
             MemorySegment copy = cursor.element().copyIn(arena);
             pushMoved(call, target, to, copy, (int) copy.byteSize());

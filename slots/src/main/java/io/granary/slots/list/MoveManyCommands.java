@@ -18,6 +18,7 @@ import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.compression.CorruptFrameException;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
@@ -124,7 +125,7 @@ public final class MoveManyCommands {
         boolean ascending = together ? to == ListEnd.RIGHT : from == ListEnd.LEFT;
         PackedElement element;
         long pushed = 0;
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment copy = MemorySegment.NULL;
             for (; pushed < count; pushed++) {
                 long index = ascending ? first + pushed : first + count - 1 - pushed;

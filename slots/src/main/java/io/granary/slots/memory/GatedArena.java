@@ -3,7 +3,7 @@ package io.granary.slots.memory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** A confined arena for the temporary buffers of a command. Its allocations pass the {@link AllocationGate}. */
+/** A confined arena for temporary buffers whose size depends on data. Its allocations pass the {@link AllocationGate}. */
 public final class GatedArena implements Arena {
 
     private final Arena arena = Arena.ofConfined();
@@ -11,6 +11,11 @@ public final class GatedArena implements Arena {
     @Override
     public MemorySegment allocate(long bytes, long alignment) {
         AllocationGate.require(AllocationGate.Use.BUFFER, bytes);
+        MemorySegment spilled = SpilledBuffers.allocate(bytes, arena);
+        if (spilled != null) {
+            return spilled;
+        }
+        AllocationGate.requireWithinLimit(bytes, bytes);
         return arena.allocate(bytes, alignment);
     }
 

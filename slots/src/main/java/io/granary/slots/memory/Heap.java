@@ -124,6 +124,7 @@ public final class Heap {
         if (!zeroed) {
             // zeros take no memory until they are overwritten
             AllocationGate.require(AllocationGate.Use.DATA, bytes);
+            AllocationGate.requireWithinLimit(bytes, bytes);
         }
         int page = pages.allocate((int) count, PageTable.RUN, zeroed);
         lock.lock();

@@ -103,7 +103,7 @@ public final class NativeSort {
     }
 
     private void mergeRuns(long count) {
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment left = arena.allocate(NUMBER, Math.max(1, count));
             for (long run = SHORT_RUN; run < count; run *= 2) {
                 for (long from = 0; from + run < count; from += 2 * run) {

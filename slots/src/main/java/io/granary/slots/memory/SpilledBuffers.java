@@ -5,13 +5,12 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs a long buffer with a {@link Spill} if its work can neither be refused nor get the memory: a save, a load, or a change from a
- * primary. Such work copies whole elements, and a node may have accepted one that is longer than its free memory is now.
+ * Backs a long buffer with a {@link Spill} if its work can neither be refused nor get the memory: a save, a load, a change from a
+ * primary, or a write that has begun. Such work copies whole elements, and a node may have accepted one that is longer than its free memory
+ * is now.
  */
 public final class SpilledBuffers {
 
-    /** The reserve covers the copies of a shorter element. */
-    private static final long BYTES_MIN = 8 << 20;
     private static final int ZERO_BYTES = 64 << 10;
 
     private static final ScopedValue<Spill.Source> SOURCE = ScopedValue.newInstance();
@@ -25,7 +24,7 @@ public final class SpilledBuffers {
 
     /** Allocates zeros, which the arena frees; null if the buffer belongs into memory. */
     public static @Nullable MemorySegment allocate(long bytes, Arena arena) {
-        Spill spill = bytes >= BYTES_MIN && SOURCE.isBound() && AllocationGate.active() == null ? SOURCE.get().openIfShort(bytes) : null;
+        Spill spill = bytes < AllocationGate.UNCLAIMED_BYTES ? null : open(bytes);
         if (spill == null) {
             return null;
         }
@@ -39,5 +38,10 @@ public final class SpilledBuffers {
             return null;
         }
         return NativeMemory.contentOf(spill, arena);
+    }
+
+    private static @Nullable Spill open(long bytes) {
+        AllocationGate gate = AllocationGate.active();
+        return gate != null ? gate.spill(bytes) : SOURCE.isBound() ? SOURCE.get().openIfShort(bytes) : null;
     }
 }

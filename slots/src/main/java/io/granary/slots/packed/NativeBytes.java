@@ -37,6 +37,8 @@ public final class NativeBytes implements AutoCloseable {
     /** The short memory of a lasting string. It is used again after a long string, so that repeated growth leaves no garbage. */
     private MemorySegment kept = MemorySegment.NULL;
     private long length;
+    /** Whether the segment is a file, whose pages take no memory. */
+    private boolean spilled;
 
     /** Creates a string for the current thread. It must be closed. */
     public NativeBytes() {
@@ -91,7 +93,7 @@ public final class NativeBytes implements AutoCloseable {
     public void clear() {
         length = 0;
         if (segment.byteSize() > KEPT_BYTES_MAX) {
-            move(INITIAL_BYTES);
+            move(INITIAL_BYTES, INITIAL_BYTES);
         }
     }
 
@@ -104,10 +106,13 @@ public final class NativeBytes implements AutoCloseable {
                 capacity = Math.ceilDiv(capacity, MappedMemory.STEP_BYTES) * MappedMemory.STEP_BYTES;
             }
             long keptBytes = isMapped(segment.byteSize()) ? length : 0;
-            AllocationGate.require(AllocationGate.Use.BUFFER, isMapped(capacity) ? newLength - keptBytes : capacity);
-            move(capacity);
-        } else if (newLength / MappedMemory.STEP_BYTES > length / MappedMemory.STEP_BYTES && isLazy(segment.byteSize())) {
-            AllocationGate.require(AllocationGate.Use.BUFFER, newLength - length + MappedMemory.STEP_BYTES);
+            long addedBytes = isMapped(capacity) ? newLength - keptBytes : capacity;
+            AllocationGate.require(AllocationGate.Use.BUFFER, addedBytes);
+            move(capacity, addedBytes);
+        } else if (newLength / MappedMemory.STEP_BYTES > length / MappedMemory.STEP_BYTES && isLazy(segment.byteSize()) && !spilled) {
+            long addedBytes = newLength - length + MappedMemory.STEP_BYTES;
+            AllocationGate.require(AllocationGate.Use.BUFFER, addedBytes);
+            AllocationGate.requireWithinLimit(newLength, addedBytes);
         }
         length = newLength;
         return segment;
@@ -189,11 +194,16 @@ public final class NativeBytes implements AutoCloseable {
         };
     }
 
-    private void move(long bytes) {
+    private void move(long bytes, long addedBytes) {
         Arena larger = newArena();
         boolean lasts = kind == Kind.COLLECTED && isLazy(bytes);
-        MemorySegment spilled = lasts ? null : SpilledBuffers.allocate(bytes, larger);
-        MemorySegment moved = spilled != null ? spilled
+        MemorySegment file = lasts ? null : SpilledBuffers.allocate(bytes, larger);
+        if (file == null) {
+            // the new arena is still empty, and needs no closing
+            AllocationGate.requireWithinLimit(bytes, addedBytes);
+        }
+        spilled = file != null;
+        MemorySegment moved = file != null ? file
                 : bytes <= kept.byteSize() ? kept
                 : isLazy(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
         if (isMapped(bytes)) {

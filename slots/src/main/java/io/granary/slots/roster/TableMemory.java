@@ -4,6 +4,7 @@ import io.granary.resp.Segments;
 import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.OpenGate;
 import java.lang.foreign.MemorySegment;
 
 /** The memory and the hash function that all client tables of a node share. Any thread may use it. */
@@ -39,7 +40,7 @@ public final class TableMemory {
         if (bytes < AllocationGate.LARGE_BYTES) {
             return heap.allocate(bytes);
         }
-        AllocationGate gate = AllocationGate.install(null);
+        AllocationGate gate = AllocationGate.install(OpenGate.INSTANCE);
         try {
             return heap.allocate(bytes);
         } finally {

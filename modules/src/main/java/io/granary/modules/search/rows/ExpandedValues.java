@@ -6,6 +6,7 @@ import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.TextParser;
 import io.granary.modules.search.expression.Value;
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +20,7 @@ public final class ExpandedValues {
             case Value.Number(double number) when (long) number == number -> reply.integer((long) number);
             case Value.Number(double number) -> reply.dbl(number);
             case Value.Json(String text, Value _) -> {
-                try (NativeBytes parsed = new NativeBytes(); Arena arena = Arena.ofConfined()) {
+                try (NativeBytes parsed = new NativeBytes(); Arena arena = new GatedArena()) {
                     TextParser.parse(arena.allocateFrom(text, StandardCharsets.ISO_8859_1), 0, text.length(), true,
                             new DocumentBuilder(parsed));
                     JsonReply.expanded(reply, new Document().at(parsed), 0);

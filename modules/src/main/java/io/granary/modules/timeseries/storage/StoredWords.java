@@ -6,6 +6,7 @@ import io.granary.slots.command.ByteKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.tree.ByteTree;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -86,7 +87,7 @@ final class StoredWords extends WritableWords {
         } else if (spliceRecord(index, removed, added)) {
             set(index, words, added);
         } else {
-            try (Arena arena = Arena.ofConfined()) {
+            try (Arena arena = new GatedArena()) {
                 MemorySegment copy = arena.allocate((long) added * Long.BYTES);
                 MemorySegment.copy(words, 0, copy, LONG, 0, added);
                 sharedTree.replace(index * Long.BYTES, removed * Long.BYTES, copy, 0, copy.byteSize());

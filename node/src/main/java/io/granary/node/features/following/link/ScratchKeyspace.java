@@ -21,6 +21,7 @@ import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
@@ -213,7 +214,7 @@ final class ScratchKeyspace implements AutoCloseable {
     }
 
     private static void restore(SlotStore store, long record, byte[] key, NativeBytes out) {
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             Requests.restore(
                     out, MemorySegment.ofArray(key), ValuePayload.of(store, record, false, arena), store.expiry(record));
         }
