@@ -5,11 +5,26 @@ import {open} from './keys.js';
 import {bytesPerSecond, duration, microseconds, percent, time} from './numbers.js';
 import {order} from './server.js';
 
-export function show({slow, blocked}) {
+const SLOW_SHOWN = 100;
+
+/** Its value is the field by which the slow commands are sorted. */
+const slowOrder = make('select', {id: 'slow-order', 'aria-label': 'Order of the slow commands', onchange: showSlow},
+  make('option', {value: 'atSeconds'}, 'Latest first'), make('option', {value: 'usec'}, 'Slowest first'));
+find('slow-title').parentElement.append(make('div', {class: 'tools'}, slowOrder));
+let slowCalls = [];
+
+function showSlow() {
+  const field = slowOrder.value;
   find('slow').replaceChildren(table(
     [['Time', ''], ['Took', 'number'], ['Command', 'wide text'], ['Node', ''], ['Client', '']],
-    slow.map(call => [time(call.atSeconds * 1000), microseconds(call.usec), call.command, call.node, call.client]),
+    slowCalls.toSorted((a, b) => b[field] - a[field]).slice(0, SLOW_SHOWN)
+      .map(call => [time(call.atSeconds * 1000), microseconds(call.usec), call.command, call.node, call.client]),
     'No slow command. A command is slow if it takes longer than slowlog-log-slower-than.'));
+}
+
+export function show({slow, blocked}) {
+  slowCalls = slow;
+  showSlow();
   find('blocked').replaceChildren(table(
     [['Waits', 'number'], ['Command', 'text'], ['Client', ''], ['Name', 'wide text'], ['Node', '']],
     blocked.map(client => [duration(client.seconds), client.command, client.address, client.name, client.node]),
