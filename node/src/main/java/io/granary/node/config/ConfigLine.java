@@ -6,14 +6,17 @@ import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The words of a line of a configuration file, and the quotes around them. */
 public final class ConfigLine {
     private final String line;
+    private final boolean listsEntries;
     private int at;
 
-    private ConfigLine(String line) {
+    private ConfigLine(String line, boolean listsEntries) {
         this.line = line;
+        this.listsEntries = listsEntries;
     }
 
     /**
@@ -23,7 +26,23 @@ public final class ConfigLine {
      * @return the words, or null if the quotes are unbalanced
      */
     public static List<String> words(String line) {
-        ConfigLine reader = new ConfigLine(line);
+        return words(line, false);
+    }
+
+    /** As {@link #words(String)}, for {@link ListedEntries}: a semicolon may follow a closing quote, and then begins the next word. */
+    static @Nullable List<String> wordsOfEntries(String value) {
+        return words(value, true);
+    }
+
+    /** As {@link #words(String)}, by the rules of the directive with which the line begins. */
+    static @Nullable List<String> words(String line, Configuration configuration) {
+        List<String> words = wordsOfEntries(line);
+        Setting setting = words == null || words.isEmpty() ? null : configuration.find(Latin1.lower(words.getFirst()));
+        return setting != null && setting.directive().syntax() instanceof ListedEntries<?> ? words : words(line);
+    }
+
+    private static List<String> words(String line, boolean listsEntries) {
+        ConfigLine reader = new ConfigLine(line, listsEntries);
         List<String> words = new ArrayList<>(4);
         while (reader.skipBlanks()) {
             String word = reader.word();
@@ -63,7 +82,7 @@ public final class ConfigLine {
             char c = line.charAt(at++);
             if (c == '"' || c == '\'') {
                 boolean closed = c == '"' ? readDoubleQuoted(word) : readSingleQuoted(word);
-                boolean ends = at == line.length() || isSpace(line.charAt(at));
+                boolean ends = at == line.length() || isSpace(line.charAt(at)) || (listsEntries && line.charAt(at) == ';');
                 return closed && ends ? word.toString() : null;
             }
             if (c == ' ' || c == '\n' || c == '\r' || c == '\t') {

@@ -151,7 +151,7 @@ final class ConfigReader {
     }
 
     private void readLine(ConfigText source, int number, String line, boolean option) throws ConfigFileException {
-        List<String> words = ConfigLine.words(line);
+        List<String> words = ConfigLine.words(line, configuration);
         if (words == null) {
             throw ConfigFileException.badLine(number, line, "Unbalanced quotes in configuration line", source.place(number));
         }

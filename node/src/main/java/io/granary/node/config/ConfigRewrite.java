@@ -124,7 +124,7 @@ final class ConfigRewrite {
             lines.add(line);
             return;
         }
-        List<String> words = trimmed.isEmpty() || trimmed.charAt(0) == '#' ? List.of() : ConfigLine.words(trimmed);
+        List<String> words = trimmed.isEmpty() || trimmed.charAt(0) == '#' ? List.of() : ConfigLine.words(trimmed, configuration);
         String name = words == null || words.isEmpty() ? "" : Latin1.lower(words.getFirst());
         Setting setting = configuration.find(name);
         if (setting != null || name.equals(USER) || name.equals(ROLE)) {

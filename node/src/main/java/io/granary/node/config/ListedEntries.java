@@ -3,6 +3,7 @@ package io.granary.node.config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -38,11 +39,16 @@ abstract class ListedEntries<T> implements ValueSyntax {
     /** The words of a value, without their quotes. */
     @Override
     public final List<String> words(String value) throws BadValueException {
-        List<String> words = ConfigLine.words(value);
+        List<String> words = ConfigLine.wordsOfEntries(value);
         if (words == null) {
             throw new BadValueException("Unbalanced quotes");
         }
         return words;
+    }
+
+    @Override
+    public final List<String> wordsInFile(String value) {
+        return Objects.requireNonNullElse(ConfigLine.wordsOfEntries(value), List.of());
     }
 
     /** A value without an entry removes all. */

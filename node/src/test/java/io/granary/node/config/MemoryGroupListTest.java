@@ -132,10 +132,19 @@ class MemoryGroupListTest {
             a pattern a:* limit 1mb;b pattern b:*   | a pattern a:* limit 1mb ; b pattern b:*
             a pattern a:* ;b pattern b:*            | a pattern a:* ; b pattern b:*
             a pattern ;a;*; b pattern b;*           | a pattern ;a;* ; b pattern b;*
+            a pattern "a b:*"; b pattern b:*        | a pattern "a b:*" ; b pattern b:*
+            a pattern 'a;*';b pattern "b:*"         | a pattern a;* ; b pattern b:*
             """)
     void aSemicolonSeparatesGroupsUnlessItIsInAPattern(String value, String expected) throws Exception {
         Configuration configuration = read("");
         set(configuration, value);
         assertThat(shown(configuration)).isEqualTo(expected);
+        assertThat(shown(read("memory-group " + value))).as("a line of a file").isEqualTo(expected);
+        assertThat(shown(read("memory-group " + ConfigLine.quoted(value)))).as("a single value").isEqualTo(expected);
+    }
+
+    @Test
+    void otherDirectivesStillRefuseASemicolonAfterAQuote() {
+        assertThatThrownBy(() -> read("dbfilename \"a.rdb\";")).hasMessageContaining("Unbalanced quotes");
     }
 }
