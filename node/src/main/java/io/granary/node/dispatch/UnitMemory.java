@@ -413,7 +413,7 @@ public final class UnitMemory extends AllocationGate {
         services.log().wake();
         budget.report().noteSplit();
         long begunNanos = services.clock().nanos();
-        while (budget.ledger().bytes(MemoryPart.LOG) > drainedBytes && budget.roomBytes() < budget.limit().reserveBytes()
+        while (budget.ledger().bytes(MemoryPart.LOG) > drainedBytes && budget.roomBytes(MemoryConsumer.SPARE) < 0
                 && services.clock().nanos() - begunNanos < DRAIN_NANOS_MAX) {
             pause.run();
             LockSupport.parkNanos(DRAIN_POLL_NANOS);
@@ -518,7 +518,7 @@ public final class UnitMemory extends AllocationGate {
     }
 
     private long usableReserveBytes() {
-        return budget.limit().reserveBytes() - budget.limit().keptBytes();
+        return budget.limit().reserveBytes() - budget.limit().freeBytesFor(MemoryConsumer.ATOMIC);
     }
 
     /** See {@link SlotCall#requireMemory}. */
