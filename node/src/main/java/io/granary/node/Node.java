@@ -32,6 +32,7 @@ import io.granary.node.network.ProtectedMode;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
+import io.granary.node.prometheus.UserMetrics;
 import io.granary.node.pubsub.KeyspaceNotifications;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.StoredPromotion;
@@ -179,8 +180,9 @@ public final class Node implements Server {
     }
 
     private MetricsRoutes metricsRoutes(StandaloneServers standalone) {
+        UserMetrics users = new UserMetrics(clients.access().users(), base.configuration().choice("metrics-per-user"));
         return new MetricsRoutes(
-                observability.page()::text, observability.problems(), new Liveness(condition, loops),
+                local -> observability.page().text() + users.text(local), observability.problems(), new Liveness(condition, loops),
                 new Readiness(condition, observability.problems(), peers::view, peers.formation()::isUnderWay, base.shutdown()),
                 standalone::isHere, condition, base.faults());
     }

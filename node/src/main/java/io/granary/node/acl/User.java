@@ -7,6 +7,7 @@ public final class User {
     public static final String KEYWORD = "user";
 
     private final String name;
+    private final UserUsage usage = new UserUsage();
     private volatile UserRules rules;
     private volatile boolean deleted;
 
@@ -17,6 +18,10 @@ public final class User {
 
     public String name() {
         return name;
+    }
+
+    public UserUsage usage() {
+        return usage;
     }
 
     public UserRules rules() {

@@ -103,6 +103,7 @@ public final class BlockedClient {
     void gone() {
         end();
         stopTimer();
+        command.abandoned();
     }
 
     private boolean end() {

@@ -10,9 +10,6 @@ public interface BlockedCommand {
     /** The error for a client that CLIENT UNBLOCK has released. */
     String UNBLOCKED = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-    /** A command without a timeout. Its work continues if CLIENT UNBLOCK releases the client. */
-    BlockedCommand WITHOUT_TIMEOUT = reply -> reply.error(UNBLOCKED);
-
     /** Writes the reply for a timeout, or for CLIENT UNBLOCK. Called on the client's event loop. */
     void timedOut(ReplyWriter reply);
 
@@ -23,6 +20,9 @@ public interface BlockedCommand {
      * @param error the text of the error, if the client got one that ended the wait
      */
     default void answered(@Nullable String error) {}
+
+    /** The connection is closed before the command was answered. Called on the client's event loop. */
+    default void abandoned() {}
 
     /**
      * Whether the client stops waiting when it closes its side of the connection. This is so for the commands that also block a

@@ -46,6 +46,7 @@ public final class ClientProfile {
     private long outputBytes;
     private volatile long spilledBytes;
     private long commands;
+    private long stepNanos;
 
     /** {@code host}: where it connected from, null for a unix socket. */
     public ClientProfile(String address, String localAddress, @Nullable InetAddress host, int fd, long nowMs) {
@@ -279,6 +280,23 @@ public final class ClientProfile {
     /** Counts a command that has run, also one in a script or a transaction. */
     public void countCommand() {
         commands++;
+    }
+
+    /** Adds the duration of a step of the current request, which continues later. */
+    public void addStep(long nanos) {
+        stepNanos += nanos;
+    }
+
+    /** Returns the duration of the earlier steps of the request that ends now, and forgets it. */
+    public long takeStepNanos() {
+        long nanos = stepNanos;
+        stepNanos = 0;
+        return nanos;
+    }
+
+    /** The current request does not continue. */
+    public void forgetSteps() {
+        stepNanos = 0;
     }
 
     long commands() {

@@ -172,7 +172,9 @@ final class WithheldQueue {
             session.abort();
             return;
         }
+        long errors = session.writer().errors();
         refused.refuse(session.writer(), repeatable ? Unconfirmed.READ : error, session.statistics());
+        session.user().usage().addErrors(session.writer().errors() - errors);
         if (cached) {
             session.closeAfterReply();
         }

@@ -11,8 +11,8 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.client.BlockedClient;
-import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.NodeCall;
@@ -429,7 +429,7 @@ final class SetSlotCommand implements AutoCloseable {
         if (worker.getQueue().remainingCapacity() == 0) {
             throw Errors.err("too many slots are being set, " + Output.Answer.TRY_AGAIN + " later");
         }
-        return call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        return call.session().suspension().block(0, DeferredCommand.withoutTimeout());
     }
 
     private void begin(NodeCall call, Wish wish) {

@@ -12,7 +12,7 @@ import io.granary.gossip.Output;
 import io.granary.gossip.VoterList;
 import io.granary.gossip.VotersView;
 import io.granary.node.client.BlockedClient;
-import io.granary.node.client.BlockedCommand;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.system.Uncaught;
 import io.granary.resp.ReplyWriter;
@@ -59,7 +59,7 @@ final class VotersCommand {
         }
         // one ID too many is enough for the error
         List<String> ids = IntStream.range(3, request.count()).limit(VoterList.MAX_VOTERS + 1).mapToObj(request::toText).toList();
-        BlockedClient client = caller.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        BlockedClient client = caller.session().suspension().block(0, DeferredCommand.withoutTimeout());
         CompletableFuture<Output.Answer> changed = services.order(new OperatorRequest.SetVoters(ids, force));
         changed.thenRun(Uncaught.reporting(() -> SetSlotCommand.answer(client, changed.resultNow())));
     }

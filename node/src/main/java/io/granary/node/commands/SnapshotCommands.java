@@ -9,6 +9,7 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.STALE;
 
 import io.granary.node.client.BlockedClient;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.snapshot.Saves;
 import io.granary.resp.ReplyWriter;
@@ -103,7 +104,7 @@ public final class SnapshotCommands {
 
     /** Blocks the client, and begins its save when FLUSHALL has no save running. The save begins even if the client has disconnected. */
     private void afterFlush(NodeCall call, Consumer<BlockedClient> begin) {
-        BlockedClient client = call.session().suspension().block(0, reply -> answer(reply, false));
+        BlockedClient client = call.session().suspension().block(0, new DeferredCommand(reply -> answer(reply, false)));
         saves.afterFlush(call.session().channel().eventLoop(), () -> {
             try {
                 begin.accept(client);

@@ -40,6 +40,9 @@ final class ObservabilityDirectives {
                     "The HTTP port for /metrics (Prometheus), /healthz and /readyz; 0 disables it (Granary).").effective().ofNode(),
             of("metrics-bind", new BindAddresses(), "127.0.0.1 -::1",
                     "The addresses on which `metrics-port` listens (Granary).").effective().ofNode(),
+            choice("metrics-per-user", "local",
+                    "Whether /metrics names the users, with their requests, errors and CPU time; `local` shows them only to readers "
+                            + "at 127.0.0.1 or ::1 (Granary).", "no", "yes", "local").effective().ofNode(),
             of("notify-keyspace-events", new EventClasses(), "",
                     "The classes of keyspace notifications to publish. S, T, I and V report changed hash fields, as in Redis "
                             + "8.8.").effective());

@@ -2,14 +2,17 @@ package io.granary.node.dispatch;
 
 import io.granary.node.acl.Redaction;
 import io.granary.node.client.Caller;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.metrics.LoopStatistics;
+import io.granary.node.metrics.SlowLog;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.DeliveryLog;
+import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,19 +34,26 @@ final class CallReports {
         this.call = call;
     }
 
-    /** Reports that a call has ended. {@code errors} counts its own errors only. */
-    void ended(Caller caller, Command<NodeCall> command, Request request, long errors, long elapsedNanos, long nowMs) {
+    /**
+     * Reports that the body of a call has ended.
+     *
+     * @param replied whether it has written a reply
+     * @param errors counts its own errors only
+     */
+    void ended(Caller caller, Command<NodeCall> command, Request request, boolean replied, long errors, long elapsedNanos, long nowMs) {
         if (Admission.needsLease(command.flagBits(), services.condition().replica()) && !caller.trusted()
                 && (!Admission.needsNoLease(command.flagBits()) || !services.lease().abandoned())) {
             answers.acknowledgeWrite(Admission.isFlush(command));
         }
         int index = command.index();
         LongConsumer waiting = call.takeWaiting();
+        DeferredCommand deferred = replied ? null : DeferredCommand.of(caller);
         if (waiting != null) {
             waiting.accept(elapsedNanos);
+        } else if (deferred != null) {
+            reportAtItsEnd(deferred, caller, command, request, elapsedNanos);
         } else {
-            statistics.called(index, elapsedNanos, services.tracksLatency());
-            caller.profile().countCommand();
+            count(caller, index, elapsedNanos);
         }
         if (errors > 0) {
             statistics.failed(index);
@@ -55,9 +65,38 @@ final class CallReports {
             services.monitors().tell(
                     caller, call.isOfScript(), request, Redaction.of(command, request), services.clock().unixMicros());
         }
-        if (elapsedNanos >= services.slowNanos()) {
-            services.slow(caller, command, request, elapsedNanos, nowMs, statistics.calls(index));
+        if (elapsedNanos >= services.slowNanos() && deferred == null) {
+            services.slow(caller, command, loggedArguments(command, request), elapsedNanos, nowMs, statistics.calls(index));
         }
+    }
+
+    private void count(Caller caller, int command, long elapsedNanos) {
+        statistics.called(command, elapsedNanos, services.tracksLatency());
+        caller.profile().countCommand();
+    }
+
+    /** The request's memory is reused before the command ends, so the arguments for the slow log are copied now. */
+    private void reportAtItsEnd(DeferredCommand deferred, Caller caller, Command<NodeCall> command, Request request, long bodyNanos) {
+        List<byte[]> arguments = loggedArguments(command, request);
+        long deferredAtNanos = services.clock().nanos();
+        deferred.observe(error -> {
+            long laterNanos = services.clock().nanos() - deferredAtNanos;
+            long nanos = bodyNanos + laterNanos;
+            count(caller, command.index(), nanos);
+            caller.user().usage().addTime(laterNanos);
+            if (error != null) {
+                statistics.failed(command.index());
+                statistics.error(error);
+                caller.user().usage().addErrors(1);
+            }
+            if (nanos >= services.slowNanos()) {
+                services.slow(caller, command, arguments, nanos, services.clock().unixMs(), statistics.calls(command.index()));
+            }
+        });
+    }
+
+    private static List<byte[]> loggedArguments(Command<NodeCall> command, Request request) {
+        return SlowLog.arguments(request, Redaction.of(command, request));
     }
 
     /** Reports the end of EXEC. With a quorum, its reply is that to a write even if the queued writes have not run. */

@@ -1,7 +1,7 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.client.BlockedClient;
-import io.granary.node.client.BlockedCommand;
+import io.granary.node.client.DeferredCommand;
 import io.granary.slots.command.Errors;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -21,7 +21,7 @@ public final class DeferredReply {
         if (call.inTransaction()) {
             throw Errors.err("Command not allowed inside a transaction");
         }
-        BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        BlockedClient client = call.session().suspension().block(0, DeferredCommand.withoutTimeout());
         workers.execute(() -> {
             // the client also needs an answer if the task throws
             String error = "ERR internal error";

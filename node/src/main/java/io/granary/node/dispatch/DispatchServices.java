@@ -1,7 +1,6 @@
 package io.granary.node.dispatch;
 
 import io.granary.gossip.ClusterView;
-import io.granary.node.acl.Redaction;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.Caller;
 import io.granary.node.client.Monitors;
@@ -33,6 +32,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -319,13 +319,12 @@ public final class DispatchServices {
      * @param calls how often the event loop has run the command, this call included
      */
     void slow(
-            Caller caller, Command<NodeCall> command, Request request, long elapsedNanos, long nowMs, long calls) {
+            Caller caller, Command<NodeCall> command, List<byte[]> arguments, long elapsedNanos, long nowMs, long calls) {
         long micros = elapsedNanos / 1_000;
         long limit = slowMicros.value();
         boolean logged = limit >= 0 && micros >= limit && !command.is(CommandFlag.SKIP_SLOWLOG);
         if (logged && (limit == 0 || !ReportingCommands.isCold(command.fullName(), calls))) {
-            slowLog.add(request, Redaction.of(command, request), nowMs / 1_000, micros, caller.profile().address(),
-                    caller.profile().name(), slowLogLength.value());
+            slowLog.add(arguments, nowMs / 1_000, micros, caller.profile().address(), caller.profile().name(), slowLogLength.value());
         }
         long threshold = latencyThresholdMs.value();
         if (threshold > 0 && micros / 1_000 >= threshold) {

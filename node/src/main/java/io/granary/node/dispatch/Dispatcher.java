@@ -86,6 +86,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private long begunNanos;
     /** The number of requests in the batch whose reads are noted. */
     private int noted;
+    /** The number of requests of the current read that have run. */
+    private int requests;
 
     /** {@code random} is this loop's own. */
     Dispatcher(
@@ -260,6 +262,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** Begins a unit of a client whose batch the other dispatcher is running. */
     public void beginFor(ClientSession session, Dispatcher other) {
         execution.beginFor(session, other.execution);
+        begunNanos = time.lapNanos();
         answers.begin(other.answers.term());
         leased = other.leased;
         reply.resp3(session.resp3());
@@ -276,6 +279,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         answers.acknowledge(other.answers);
         other.replies.moveTo(replies);
         services.activity().note();
+    }
+
+    /** Adds the time of the admitted unit to its user, if the unit has ended after the batch of the other dispatcher. */
+    public void endedAfterBatch(ClientSession session) {
+        session.user().usage().addTime(time.lapNanos() - begunNanos);
     }
 
     /** Answers a unit with an error instead of running it. */
@@ -329,6 +337,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         if (session.tracking() != null) {
             session.tracking().requestsCame();
         }
+        requests = 0;
+        long errors = statistics.errorReplies();
         int next;
         AllocationGate previous = AllocationGate.install(gate());
         try {
@@ -340,6 +350,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             slotCounts.settle();
         }
         long nanos = time.lapNanos() - begunNanos;
+        session.user().usage().addBatch(requests, statistics.errorReplies() - errors, nanos);
         admission.memory().afterBatch(session, nanos);
         if (log.active()) {
             log.wake();
@@ -359,6 +370,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             }
             noted = 0;
             int ran = runBatch(session);
+            requests += ran;
             noteReads(ran);
             if (ran < batch.count()) {
                 session.decoder().reset();

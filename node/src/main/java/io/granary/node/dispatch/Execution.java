@@ -192,6 +192,7 @@ final class Execution {
             time.lap();
             return true;
         } catch (StepEndedException _) {
+            caller.profile().addStep(time.lap());
             if (!client(caller).suspension().awaitsMemory()) {
                 client(caller).suspension().letOthersRun();
             }
@@ -219,6 +220,7 @@ final class Execution {
                         reports.transactionEnded(caller, unit);
                     }
                 }
+                time.lapSince(time.lapNanos() - caller.profile().takeStepNanos());
                 finish(caller, unit, reply.errors() - errors - locked.errorsInside(), mark);
                 if (sources != null && !caller.trusted() && client(caller).suspension().preparation() != null) {
                     sources.awaitSource(client(caller), replies, services.lease().term());
@@ -603,8 +605,8 @@ final class Execution {
     /** @param mark where the reply of the unit begins */
     private void finish(Caller caller, Unit unit, long errors, long mark) {
         long nanos = time.lap();
-        reports.ended(caller, unit.command(), unit.request(), errors, nanos, time.nowMs());
         long sent = replies.mark() - mark;
+        reports.ended(caller, unit.command(), unit.request(), sent > 0, errors, nanos, time.nowMs());
         if (unit.request().extent() + sent >= observed.leastBytes() && !call.isOfScript()) {
             observed.ended(caller, unit.command(), unit.request(), unit.slot(), sent, nanos, time.nowMs());
         }

@@ -81,6 +81,7 @@ final class Refusals {
         if (caller instanceof ClientSession session) {
             session.suspension().preparation(null);
             session.suspension().discardProgress();
+            session.profile().forgetSteps();
         }
     }
 

@@ -97,7 +97,7 @@ final class SlotWrites {
             write(unit);
         } else {
             inTransaction = !inTransaction;
-            execution.reports().ended(caller, unit.command(), unit.request(), 0, 0, execution.time().nowMs());
+            execution.reports().ended(caller, unit.command(), unit.request(), true, 0, 0, execution.time().nowMs());
         }
         if (!inTransaction && lock.hasReadyKeys()) {
             execution.waits().serve(lock);

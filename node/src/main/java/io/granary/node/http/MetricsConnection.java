@@ -12,7 +12,9 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
@@ -55,10 +57,16 @@ final class MetricsConnection extends ClosingHandler {
         } else if (head || request.method().equals(HttpMethod.GET)) {
             String uri = request.uri();
             int query = uri.indexOf('?');
-            routes.get(query < 0 ? uri : uri.substring(0, query), context.executor(), answer -> reply(context, answer));
+            routes.get(query < 0 ? uri : uri.substring(0, query), isLocal(context), context.executor(), answer -> reply(context, answer));
         } else {
             reply(context, Answer.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED));
         }
+    }
+
+    /** Other loopback addresses do not count, because the sidecar of a service mesh forwards remote requests from 127.0.0.6. */
+    private static boolean isLocal(ChannelHandlerContext context) {
+        return context.channel().remoteAddress() instanceof InetSocketAddress remote
+                && (NetUtil.LOCALHOST4.equals(remote.getAddress()) || NetUtil.LOCALHOST6.equals(remote.getAddress()));
     }
 
     private static void reply(ChannelHandlerContext context, Answer answer) {

@@ -11,13 +11,20 @@ import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The paths of the metrics port. */
 public final class MetricsRoutes {
 
-    private final Supplier<String> page;
+    /** Makes the text of {@code /metrics}. */
+    @FunctionalInterface
+    public interface Page {
+
+        /** @param local whether the reader runs on this machine */
+        String text(boolean local);
+    }
+
+    private final Page page;
     private final Problems problems;
     private final Liveness liveness;
     private final Readiness readiness;
@@ -27,7 +34,7 @@ public final class MetricsRoutes {
 
     /** @param servesStandalone whether this node serves a standalone server inside the cluster */
     public MetricsRoutes(
-            Supplier<String> page, Problems problems, Liveness liveness, Readiness readiness, IntPredicate servesStandalone,
+            Page page, Problems problems, Liveness liveness, Readiness readiness, IntPredicate servesStandalone,
             NodeCondition condition, Faults faults) {
         this.page = page;
         this.problems = problems;
@@ -39,10 +46,10 @@ public final class MetricsRoutes {
     }
 
     /** Answers a GET, at once or soon. */
-    void get(String path, ScheduledExecutorService executor, Consumer<Answer> answered) {
+    void get(String path, boolean local, ScheduledExecutorService executor, Consumer<Answer> answered) {
         try {
             switch (path) {
-                case "/metrics" -> answered.accept(Answer.metrics(page.get()));
+                case "/metrics" -> answered.accept(Answer.metrics(page.text(local)));
                 case "/healthz" -> liveness.ask(executor, reason -> answered.accept(Answer.verdict(reason).plus(problemLines())));
                 case "/readyz" -> answered.accept(Answer.verdict(readiness.reason()));
                 case "/standalonez" -> answered.accept(standalone(0));

@@ -2,8 +2,8 @@ package io.granary.node.keymigration;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.BlockedClient;
-import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
+import io.granary.node.client.DeferredCommand;
 import io.granary.slots.command.Errors;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -53,7 +53,7 @@ public final class Transfers implements AutoCloseable {
             throw Errors.err("too many keys are being migrated, try again later or with fewer at once");
         }
         // if the client is released, the transfer continues: each key must end up on exactly one server
-        BlockedClient client = session.suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        BlockedClient client = session.suspension().block(0, DeferredCommand.withoutTimeout());
         int term = session.suspension().term();
         try {
             threads.execute(() -> run(selected, others, bytes, session, client, term));

@@ -58,6 +58,11 @@ public final class LoopStatistics {
         return commands;
     }
 
+    /** The number of error replies since the node has started. */
+    public long errorReplies() {
+        return errorReplies;
+    }
+
     /** How long this loop has run requests since the node has started. */
     public long requestNanos() {
         return cycleNanos - choreNanos;

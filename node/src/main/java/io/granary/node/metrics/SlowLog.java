@@ -49,13 +49,18 @@ public final class SlowLog {
     }
 
     /** Adds a call; arguments whose index is in {@code secret} are hidden. */
-    public synchronized void add(
+    public void add(
             Request request, BitSet secret, long unixSeconds, long value, String address, String clientName,
             long lengthMax) {
+        add(arguments(request, secret), unixSeconds, value, address, clientName, lengthMax);
+    }
+
+    /** Adds a call whose {@link #arguments} were copied before. */
+    public synchronized void add(List<byte[]> arguments, long unixSeconds, long value, String address, String clientName, long lengthMax) {
         if (lengthMax <= 0) {
             return;
         }
-        Entry added = new Entry(nextId++, unixSeconds, value, arguments(request, secret), address, clientName);
+        Entry added = new Entry(nextId++, unixSeconds, value, arguments, address, clientName);
         entries.addFirst(added);
         bytes += added.bytes();
         while (entries.size() > lengthMax || bytes > BYTES_MAX) {
@@ -63,7 +68,8 @@ public final class SlowLog {
         }
     }
 
-    private static List<byte[]> arguments(Request request, BitSet secret) {
+    /** Copies the arguments as an entry shows them. */
+    public static List<byte[]> arguments(Request request, BitSet secret) {
         int count = request.count();
         int shown = Math.min(count, ARGUMENTS_MAX);
         List<byte[]> arguments = new ArrayList<>(shown);

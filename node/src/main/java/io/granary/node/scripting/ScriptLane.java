@@ -163,6 +163,7 @@ final class ScriptLane {
     }
 
     private void answer(Run run, BlockedClient client) {
+        own.endedAfterBatch(run.session);
         List<ByteBuf> reply = new ArrayList<>();
         buffers.replies().drain(reply::add);
         int term = own.answers().hasWrites() ? own.answers().term() : NO_WRITE;

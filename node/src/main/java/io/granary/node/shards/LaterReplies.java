@@ -2,6 +2,7 @@ package io.granary.node.shards;
 
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.client.Suspension;
 import io.granary.node.fault.Faults;
 import io.granary.node.process.Claimant;
@@ -19,6 +20,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -121,7 +123,7 @@ public final class LaterReplies {
 
     /** Blocks a client until {@link #send}. */
     public static BlockedClient block(ClientSession session, long timeoutMs) {
-        return session.suspension().block(timeoutMs, reply -> reply.error(TIMED_OUT));
+        return session.suspension().block(timeoutMs, new DeferredCommand(reply -> reply.error(TIMED_OUT)));
     }
 
     /**
@@ -133,10 +135,19 @@ public final class LaterReplies {
         if (client.claim()) {
             client.reply(Suspension.NO_WRITE, writer -> {
                 before.run();
-                writer.raw(reply);
+                copy(reply, writer);
             }, reply::release);
         } else {
             reply.release();
+        }
+    }
+
+    /** An error is written as such, so that the statistics count it. */
+    private static void copy(ByteBuf reply, ReplyWriter writer) {
+        if (reply.isReadable() && reply.getByte(reply.readerIndex()) == '-') {
+            writer.error(reply.toString(StandardCharsets.ISO_8859_1).substring(1));
+        } else {
+            writer.raw(reply);
         }
     }
 

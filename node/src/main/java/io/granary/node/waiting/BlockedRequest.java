@@ -128,6 +128,9 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     /** As in Redis, a command counts when it is answered. */
     @Override
     public void answered(@Nullable String error) {
+        if (error != null) {
+            session.user().usage().addErrors(1);
+        }
         if (denied) {
             statistics.rejected(command.index());
             return;

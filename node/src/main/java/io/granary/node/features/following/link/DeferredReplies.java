@@ -3,6 +3,7 @@ package io.granary.node.features.following.link;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.BlockedClient;
+import io.granary.node.client.DeferredCommand;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.network.NodeConnection;
@@ -80,7 +81,8 @@ public final class DeferredReplies {
             throw Errors.err("Command not allowed inside a transaction");
         }
         BlockedClient client = call.session().suspension().block(
-                2L * replyTimeoutMs, reply -> reply.error("TRYAGAIN The node that follows the source does not answer"));
+                2L * replyTimeoutMs,
+                new DeferredCommand(reply -> reply.error("TRYAGAIN The node that follows the source does not answer")));
         services.threads().startVirtual("follow-answer", () -> {
             try {
                 Frame answer = task.run();
