@@ -56,6 +56,8 @@ final class TimeSeriesReader {
         String key = text();
         long retentionMs = unsigned();
         long chunkBytes = unsigned() * (encoding < WITH_CHUNKS ? TimeSeriesFormat.SAMPLE_BYTES : 1);
+        // early versions accepted any chunk size, which is only reported
+        chunkBytes = Math.clamp(chunkBytes, Long.BYTES, Integer.MAX_VALUE) & -Long.BYTES;
         boolean uncompressed = (since(WITH_OPTIONS, TimeSeriesFormat.UNCOMPRESSED) & TimeSeriesFormat.UNCOMPRESSED) != 0;
         if (encoding >= WITH_CHUNKS) {
             unsigned();
@@ -66,7 +68,7 @@ final class TimeSeriesReader {
         String source = since(WITH_CHUNKS, 0) != 0 ? text() : null;
         SeriesOptions options = new SeriesOptions(retentionMs, (int) chunkBytes, uncompressed, policy, since(WITH_IGNORE, 0),
                 encoding >= WITH_IGNORE ? ModuleData.decimal(in) : 0);
-        require(options.isValid() && options.chunkBytes() == chunkBytes);
+        require(options.isValid());
         SeriesEditor series = SeriesEditor.create(into, options, labels());
         Links links = new Links(key, source, rules());
         requireShort(links.isEmpty() ? 0 : links.bytes());
@@ -80,9 +82,7 @@ final class TimeSeriesReader {
                 readCompressed(series);
             }
         }
-        if (pending.size() > 0) {
-            series.append(pending);
-        }
+        appendPending(series);
     }
 
     private List<Label> labels() throws IOException {
@@ -164,10 +164,24 @@ final class TimeSeriesReader {
     }
 
     private void add(long timestamp, double value, SeriesEditor series) throws IOException {
-        require(timestamp > previous);
-        previous = timestamp;
-        pending.add(timestamp, value);
-        if (pending.size() == SAMPLES_AT_ONCE) {
+        require(timestamp >= 0);
+        if (timestamp > previous) {
+            previous = timestamp;
+            pending.add(timestamp, value);
+            if (pending.size() == SAMPLES_AT_ONCE) {
+                appendPending(series);
+            }
+            return;
+        }
+        // RedisTimeSeries up to 1.6 appended an aggregate without looking at the destination's samples, and later versions keep these.
+        appendPending(series);
+        if (timestamp >= series.retainedFrom()) {
+            series.put(timestamp, value, DuplicatePolicy.LAST);
+        }
+    }
+
+    private void appendPending(SeriesEditor series) {
+        if (pending.size() > 0) {
             series.append(pending);
             pending.clear();
         }

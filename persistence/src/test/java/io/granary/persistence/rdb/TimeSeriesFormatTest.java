@@ -87,6 +87,28 @@ class TimeSeriesFormatTest {
         }
     }
 
+    /** The destination of a rule, in which somebody had backfilled buckets before RedisTimeSeries 1.6 appended to it. */
+    @Test
+    void repeatedAndEarlierTimestampsAndAnyChunkSizeOfAnOldSeriesAreRead() throws RdbException {
+        long[] timestamps = {10, 20, 20, 40, 30, 40, 50};
+        ByteBuffer chunk = ByteBuffer.allocate(timestamps.length * TimeSeriesFormat.SAMPLE_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        for (int i = 0; i < timestamps.length; i++) {
+            chunk.putLong(timestamps[i]).putDouble(i);
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            byte[] payload = DumpPayload.payload(9, out -> {
+                out.unsignedByte(RdbFormat.TYPE_MODULE);
+                out.length(ModuleData.id("TSDB-TYPE", 5));
+                for (String field : "key 0 100 1 50 6.0 7 0 0 0 0 1 10 7 112".split(" ", -1)) {
+                    writeField(field, out);
+                }
+                writeString(chunk.array(), out);
+                out.length(ModuleData.END);
+            }, 1000, false, arena).toArray(Layouts.BYTE);
+            assertThat(text(payload)).contains("chunkBytes=96").endsWith("[10=0.0, 20=2.0, 30=4.0, 40=5.0, 50=6.0]");
+        }
+    }
+
     private static void writeWithTwoRules(int encoding, RdbOutput out) throws IOException {
         out.unsignedByte(RdbFormat.TYPE_MODULE);
         out.length(ModuleData.id("TSDB-TYPE", encoding));
