@@ -86,6 +86,30 @@ class NewerServersTest {
         return content;
     }
 
+    /** Granary keeps released entries under a consumer without a name, which Redis would list. */
+    @Test
+    void aStreamWithoutReleasedEntriesReturnsToRedisWithItsOwnConsumers() {
+        try (Peer redis = Peer.start(NewerServer.REDIS); Peer granary = Peer.start(Kind.GRANARY)) {
+            for (String request : List.of("XADD jobs 1-1 a b", "XGROUP CREATE jobs g 0", "XREADGROUP GROUP g worker STREAMS jobs >")) {
+                redis.connection().ask(CommandLine.split(request));
+            }
+            copyJobs(redis, granary);
+            copyJobs(granary, redis);
+            assertThat(redis.connection().ask("XINFO", "CONSUMERS", "jobs", "g").items()).hasSize(1);
+
+            assertThat(granary.connection().ask(CommandLine.split("XNACK jobs g FAIL IDS 1 1-1")).text()).isEqualTo("1");
+            assertThat(granary.connection().ask(CommandLine.split("XCLAIM jobs g worker 0 1-1")).items()).hasSize(1);
+            copyJobs(granary, redis);
+            assertThat(redis.connection().ask("XINFO", "CONSUMERS", "jobs", "g").items()).hasSize(1);
+        }
+    }
+
+    private static void copyJobs(Peer from, Peer to) {
+        List<byte[]> request = new ArrayList<>(CommandLine.split("RESTORE jobs 0 REPLACE"));
+        request.add(3, ((Frame.Bulk) from.connection().ask("DUMP", "jobs")).bytes());
+        assertThat(to.connection().ask(request).text()).isEqualTo("OK");
+    }
+
     @ParameterizedTest
     @EnumSource
     void aReplicaGetsTheirData(NewerServer program) {

@@ -319,19 +319,33 @@ final class StreamFormat extends ValueFormat {
             }
             section(StreamSection.CONSUMERS);
             long consumers = in.length();
-            boolean released = rdbType == RdbFormat.TYPE_STREAM_5;
-            sections.add(released ? consumers + 1 : consumers);
-            for (long i = 0; i < consumers; i++) {
-                consumer();
+            if (rdbType != RdbFormat.TYPE_STREAM_5) {
+                sections.add(consumers);
+                consumers(consumers);
+                return;
             }
-            if (released) {
-                released();
+            // the count includes the list of released entries if there are any, but the RDB has them last
+            try (NativeBytes buffer = new NativeBytes()) {
+                ListpackBuilder named = new ListpackBuilder(buffer);
+                new Reading(rdbType, in, named, string).consumers(consumers);
+                named.end();
+                long released = in.length();
+                sections.add(released == 0 ? consumers : consumers + 1);
+                sections.addAll(buffer.segment());
+                if (released != 0) {
+                    released(released);
+                }
+            }
+        }
+
+        private void consumers(long count) throws IOException {
+            for (long i = 0; i < count; i++) {
+                consumer();
             }
         }
 
         /** Reads the list of released entries. This node keeps them as those of a consumer without a name, which was never seen. */
-        private void released() throws IOException {
-            long entries = in.length();
+        private void released(long entries) throws IOException {
             section(StreamSection.CONSUMER);
             sections.add(MemorySegment.NULL, 0, 0);
             sections.add(0);

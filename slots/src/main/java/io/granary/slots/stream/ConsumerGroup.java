@@ -92,7 +92,7 @@ public final class ConsumerGroup {
     // -- consumers
 
     /** The number of consumers, with the list of released entries. */
-    long ownerCount() {
+    private long ownerCount() {
         return names.count(number);
     }
 

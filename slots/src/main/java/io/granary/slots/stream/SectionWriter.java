@@ -31,6 +31,7 @@ final class SectionWriter implements PartSource {
     private @Nullable Consumer consumer;
 
     /** Whether the group or the consumer has another pending entry, which the cursor shows. */
+    private int consumerCount;
     private boolean hasEntry;
 
     /** @param stream the present stream, or the stream in its state at the start of a snapshot that has not passed any of its cells */
@@ -107,7 +108,9 @@ final class SectionWriter implements PartSource {
         name(StreamSection.GROUP, of.name(), into);
         id(of.lastId(), into);
         into.add(of.entriesRead());
-        List<Consumer> consumers = of.owners();
+        // other servers would show an empty list of released entries as a consumer
+        List<Consumer> consumers = of.owners().stream().filter(each -> !each.isReleaseList() || each.pendingCount() > 0).toList();
+        consumerCount = consumers.size();
         // while a stream is still arriving, some entries have no consumer yet; they are left out below
         into.add(consumers.stream().mapToLong(Consumer::pendingCount).sum());
         consumersLeft = consumers.iterator();
@@ -126,7 +129,7 @@ final class SectionWriter implements PartSource {
             });
         } else if (group != null) {
             into.add(StreamSection.CONSUMERS.ordinal());
-            into.add(group.ownerCount());
+            into.add(consumerCount);
             next = StreamSection.CONSUMER;
         }
     }
