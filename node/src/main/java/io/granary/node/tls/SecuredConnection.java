@@ -5,6 +5,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 
@@ -40,7 +42,9 @@ final class SecuredConnection extends ChannelInboundHandlerAdapter {
                 secured.run();
                 context.fireChannelActive();
             } else {
-                refused.accept(handshake.cause());
+                // Netty reports a closed connection without a message
+                refused.accept(handshake.cause() instanceof ClosedChannelException closed
+                        ? new IOException("the connection was closed during the handshake", closed) : handshake.cause());
             }
         } else if (event == ChannelInputShutdownEvent.INSTANCE) {
             context.fireUserEventTriggered(event);

@@ -151,6 +151,21 @@ final class TlsClientsTest {
         await().until(() -> node.log().contains("Error accepting a client connection: "));
     }
 
+    @Test
+    void theLogSaysThatAClientHasLeftDuringTheHandshake() throws IOException {
+        int port = NodePorts.next();
+        List<String> directives = new ArrayList<>(certificates.directives());
+        directives.addAll(List.of("--tls-port", Integer.toString(port)));
+        // the shared node limits its complaints
+        try (TestNode other = TestNode.start(directives.toArray(String[]::new))) {
+            try (Socket client = new Socket("127.0.0.1", port)) {
+                // the beginning of a ClientHello
+                client.getOutputStream().write(new byte[] {22, 3, 1});
+            }
+            await().untilAsserted(() -> assertThat(other.log()).contains("connection: the connection was closed during the handshake"));
+        }
+    }
+
     private String pingOf(String certificate) {
         return redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file(certificate + ".crt"), "--key", file(certificate + ".key"),
                 "PING");
