@@ -329,8 +329,8 @@ public final class RdbReader implements AutoCloseable {
         }
         long computed = in.checksum();
         long written = in.littleEndianLong();
-        // Valkey leaves the checksum of a compressed RDB to its frame
-        if (verify && codec() == null && written != 0 && written != computed) {
+        // Valkey writes 0 in a compressed RDB, and leaves the checksum to its frame
+        if (verify && written != 0 && written != computed) {
             throw in.refusal("RDB CRC error, the checksum is wrong: the RDB has " + Long.toHexString(written)
                     + ", its content " + Long.toHexString(computed));
         }

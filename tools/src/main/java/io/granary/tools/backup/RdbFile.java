@@ -76,7 +76,7 @@ final class RdbFile {
                 throw new IOException(file + " ends in the middle");
             }
             long written = window.order(ByteOrder.LITTLE_ENDIAN).getLong(checksumAt);
-            if (plain.codec() == null && written != 0 && written != Crc64.update(sum, piece, 0, checksumAt)) {
+            if (written != 0 && written != Crc64.update(sum, piece, 0, checksumAt)) {
                 throw new IOException(file + " is damaged: its checksum is wrong");
             }
         } catch (CodecException corrupt) {

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /** Reads all files that the manifest of an append-only file names. */
 public final class AofCheck {
@@ -26,14 +27,22 @@ public final class AofCheck {
     private final Path manifestFile;
     private AofManifest manifest;
 
-    /** @param folder the folder {@code appenddirname} inside of the node's data folder */
-    public AofCheck(Path folder) throws IOException {
-        this.folder = folder;
-        List<Path> found = MoreFiles.listFiles(folder).stream().filter(file -> isManifest(String.valueOf(file.getFileName()))).toList();
-        if (found.size() != 1) {
-            throw new IOException(folder + " has " + (found.isEmpty() ? "no manifest" : "several manifests"));
+    /** @param path the folder {@code appenddirname} inside of the node's data folder, or the manifest in it */
+    public AofCheck(Path path) throws IOException {
+        if (Files.isRegularFile(path)) {
+            if (!path.toString().endsWith(MANIFEST)) {
+                throw new IOException(path + " is no manifest. Specify the directory of the append-only file, or its manifest");
+            }
+            manifestFile = path;
+            folder = Objects.requireNonNullElse(path.getParent(), Path.of(""));
+        } else {
+            List<Path> found = MoreFiles.listFiles(path).stream().filter(file -> isManifest(String.valueOf(file.getFileName()))).toList();
+            if (found.size() != 1) {
+                throw new IOException(path + " has " + (found.isEmpty() ? "no manifest" : "several manifests. Specify one of them"));
+            }
+            manifestFile = found.getFirst();
+            folder = path;
         }
-        manifestFile = found.getFirst();
         manifest = AofManifest.read(Files.readAllBytes(manifestFile));
     }
 

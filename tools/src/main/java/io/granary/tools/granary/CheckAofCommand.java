@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class CheckAofCommand implements Callable<Integer> {
 
-    @Parameters(paramLabel = "DIR", description = "the AOF directory, for example appendonlydir")
+    @Parameters(paramLabel = "DIR", description = "the AOF directory, for example appendonlydir, or the manifest in it")
     private Path folder = Path.of("");
 
     @Option(names = "--fix",

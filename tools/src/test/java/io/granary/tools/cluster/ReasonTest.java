@@ -22,6 +22,10 @@ class ReasonTest {
                 .isEqualTo(missing + ": no such file or directory");
         assertThat(Reason.of(catchThrowableOfType(IOException.class, () -> Files.createDirectories(file))))
                 .isEqualTo(file + ": is there already, and something else");
+        assertThat(Reason.of(catchThrowableOfType(IOException.class, () -> Files.newDirectoryStream(file).close())))
+                .isEqualTo(file + ": not a directory");
+        assertThat(Reason.of(catchThrowableOfType(IOException.class, () -> Files.delete(folder))))
+                .isEqualTo(folder + ": directory not empty");
         assertThat(Reason.of(new EOFException())).isEqualTo("EOFException");
     }
 }

@@ -2,11 +2,17 @@ package io.granary.tools.granary;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementWriter;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
 import io.granary.persistence.rdb.RdbWriter;
+import io.granary.slots.SlotSet;
+import io.granary.tools.backup.Backup;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -22,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
 /** check-rdb and check-aof say what a node would load, and mend what only lacks its end. */
@@ -72,6 +80,38 @@ class CheckFilesTest {
         assertThat(run("check-aof", folder.toString())).as(out::toString).isZero();
         assertThat(run("check-rdb", base.toString())).as(out::toString).isZero();
         assertThat(out.toString()).contains("a.1.base.rdb", "a.1.incr.aof", "ok", "Estimated memory usage: 0B").doesNotContain("damaged");
+    }
+
+    @Test
+    void theManifestStandsForItsFilesAndAnotherFileIsRefused() {
+        assertThat(run("check-aof", folder.resolve("a.manifest").toString())).as(out::toString).isZero();
+        assertThat(out.toString()).contains("a.1.base.rdb", "a.1.incr.aof");
+        assertThat(run("check-aof", increment.toString())).isEqualTo(1);
+        assertThat(out.toString()).contains("is no manifest. Specify the directory");
+    }
+
+    /** The frame is intact, or may have no checksum at all. */
+    @ParameterizedTest
+    @EnumSource
+    void theChecksumOfACompressedRdbIsVerified(Codec codec) throws IOException {
+        byte[] plain = Files.readAllBytes(base);
+        Path intact = compress(plain, codec, "intact.rdb");
+        plain[plain.length - 1] ^= 1;
+        Path corrupt = compress(plain, codec, "corrupt.rdb");
+
+        assertThat(run("check-rdb", intact.toString())).as(out::toString).isZero();
+        assertThat(run("check-rdb", corrupt.toString())).isEqualTo(1);
+        assertThat(out.toString()).contains("the checksum is wrong");
+        assertThatThrownBy(() -> Backup.Part.checked(corrupt, SlotSet.ALL, false)).hasMessageContaining("its checksum is wrong");
+    }
+
+    private Path compress(byte[] plain, Codec codec, String name) throws IOException {
+        Path path = folder.resolve(name);
+        try (FileChannel file = create(path); Compressor compressor = Compressor.of(codec, Envelope.RDB, Compressor.Target.of(file))) {
+            compressor.write(ByteBuffer.wrap(plain));
+            compressor.finish();
+        }
+        return path;
     }
 
     @Test
