@@ -122,15 +122,19 @@ groups:
           description: Close idle clients, or raise maxclients and the open files limit.
 
       # Fires before the node reports memory-full. A cache is always full, so the rule applies only to nodes that do not evict keys.
+      # The headroom ends at maxmemory, or earlier at the memory limit of the process.
       - alert: MemoryNearlyFull
         expr: >-
-          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
-          and on (job, instance) redis_instance_info{job="granary", maxmemory_policy="noeviction"}
+          (granary_mem_budget_data_bytes / (granary_mem_budget_data_bytes + (granary_memory_headroom_bytes >= 0))
+          or redis_memory_used_bytes / (redis_memory_max_bytes > 0)) > 0.9
+          and on (job, instance)
+          (redis_instance_info{job="granary", maxmemory_policy="noeviction"} or redis_memory_max_bytes{job="granary"} == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and will refuse writes'
-          description: Raise maxmemory if the machine has free memory, or move slots to other primaries.
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for data, and will refuse writes'
+          description: >-
+            Raise the limit that memory_headroom_limit in INFO memory names, delete keys, or move slots to other primaries.
 
       # Silent for a cluster that has had no replicas in the last 24 hours.
       - alert: PrimaryWithoutReplica

@@ -45,6 +45,16 @@ tests:
       - {series: 'redis_memory_used_bytes{job="granary", instance="data"}', values: 95x10}
       - {series: 'redis_memory_max_bytes{job="granary", instance="data"}', values: 100x10}
       - {series: 'redis_instance_info{job="granary", instance="data", maxmemory_policy="noeviction"}', values: 1x10}
+      - {series: 'redis_memory_used_bytes{job="granary", instance="jvm"}', values: 80x10}
+      - {series: 'redis_memory_max_bytes{job="granary", instance="jvm"}', values: 100x10}
+      - {series: 'granary_mem_budget_data_bytes{job="granary", instance="jvm"}', values: 80x10}
+      - {series: 'granary_memory_headroom_bytes{job="granary", instance="jvm"}', values: 3x10}
+      - {series: 'redis_instance_info{job="granary", instance="jvm", maxmemory_policy="noeviction"}', values: 1x10}
+      - {series: 'redis_memory_max_bytes{job="granary", instance="no-maxmemory"}', values: 0x10}
+      - {series: 'granary_mem_budget_data_bytes{job="granary", instance="no-maxmemory"}', values: 80x10}
+      - {series: 'granary_memory_headroom_bytes{job="granary", instance="no-maxmemory"}', values: 3x10}
+      - {series: 'granary_mem_budget_data_bytes{job="granary", instance="well"}', values: 50x10}
+      - {series: 'granary_memory_headroom_bytes{job="granary", instance="well"}', values: 6x10}
       - {series: 'redis_memory_used_bytes{job="granary", instance="cache"}', values: 100x10}
       - {series: 'redis_memory_max_bytes{job="granary", instance="cache"}', values: 100x10}
       - {series: 'redis_instance_info{job="granary", instance="cache", maxmemory_policy="allkeys-lru"}', values: 1x10}
@@ -58,6 +68,8 @@ tests:
           - {labels: '{alertname="ProcessMemoryHigh", instance="process"}', value: 1}
           - {labels: '{alertname="ProcessMemoryHigh", instance="short"}', value: 1}
           - {labels: '{alertname="MemoryNearlyFull", instance="data"}', value: 1}
+          - {labels: '{alertname="MemoryNearlyFull", instance="jvm"}', value: 1}
+          - {labels: '{alertname="MemoryNearlyFull", instance="no-maxmemory"}', value: 1}
 
   - name: a long GC pause fires at once
     interval: 1m

@@ -30,6 +30,7 @@ record Clients(
                 base.faults(), base.log());
         access.users().listen(new UserConnections(registry));
         base.condition().budget().ledger().count(MemoryPart.CLIENTS, registry::bufferBytes);
+        storage.memoryGuard().countClients(registry::evictingBufferBytes);
         Supplier<PubSub> pubsub = () -> new PubSub(keyspace.clientTables());
         ServedChannels channels = new ServedChannels(
                 pubsub.get(), Stream.generate(pubsub).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());

@@ -121,7 +121,7 @@ final class Observability {
                         this::clusterLinks, keyspace.stats()),
                 new MemorySection(
                         memory, configuration.number("maxmemory"), configuration.choice("maxmemory-policy"),
-                        keyspace.stats(), scripts, storage.memoryGuard().groups(), base.condition().budget(),
+                        keyspace.stats(), scripts, storage.memoryGuard(), base.condition().budget(),
                         new CompressionFigures(keyspace, configuration.flag("compression"))),
                 new PersistenceSection(
                         copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"),

@@ -251,6 +251,11 @@ public final class ClientRegistry {
         return sums.bufferBytes();
     }
 
+    /** See {@link ClientSums#evictingBytes}. */
+    public long evictingBufferBytes() {
+        return sums.evictingBytes();
+    }
+
     public long acceptedCount() {
         return accepted.sum();
     }

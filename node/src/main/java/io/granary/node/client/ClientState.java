@@ -47,6 +47,7 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     /** How long the client has waited for its next request at another node, in milliseconds; 0 if the request is new. */
     private long waitedMs;
     private boolean noTouch;
+    private boolean noKeyEviction;
     private boolean monitor;
     private ReplyMode replyMode = ReplyMode.ON;
     /** What all clients of the user share if the user has limits, else null. */
@@ -103,7 +104,7 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     /** Recomputes {@link #plain}. Call this after each change to a field on which it depends. */
     @Override
     public final void refresh() {
-        unrestricted = authenticated && !asking && !redirects && follower == null && subscriptions == null
+        unrestricted = authenticated && !asking && !redirects && !noKeyEviction && follower == null && subscriptions == null
                 && (share == null || !share.hasTurns());
         plain = unrestricted && !transaction.open() && replyMode == ReplyMode.ON && !monitor && waitedMs == 0 && tracking == null;
     }
@@ -344,6 +345,16 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     public final void noTouch(boolean on) {
         noTouch = on;
         profile.noTouch(on);
+    }
+
+    /** Whether the node refuses the client's writes instead of evicting keys for them: CLIENT NO-KEY-EVICTION. */
+    public final boolean noKeyEviction() {
+        return noKeyEviction;
+    }
+
+    public final void noKeyEviction(boolean on) {
+        noKeyEviction = on;
+        refresh();
     }
 
     public final boolean monitor() {

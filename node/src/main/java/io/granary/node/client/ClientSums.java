@@ -18,8 +18,11 @@ public final class ClientSums {
     private static final int SUBSCRIBED = 4;
     private static final int WATCHING = 8;
     private static final int REPLICA = 16;
+    private static final int NO_KEY_EVICTION = 32;
 
     private final LongAdder bufferBytes = new LongAdder();
+    /** The buffers of clients that must not cause evictions. The sum above does not include them. */
+    private final LongAdder exemptBytes = new LongAdder();
     private final LongAdder blocked = new LongAdder();
     private final LongAdder timed = new LongAdder();
     private final LongAdder subscribers = new LongAdder();
@@ -32,6 +35,11 @@ public final class ClientSums {
 
     /** Memory that the requests and replies of all clients but replicas hold, in bytes. */
     public long bufferBytes() {
+        return sum(bufferBytes) + sum(exemptBytes);
+    }
+
+    /** The part of the {@link #bufferBytes} for which a cache may evict keys. */
+    long evictingBytes() {
         return sum(bufferBytes);
     }
 
@@ -157,7 +165,7 @@ public final class ClientSums {
         private void addAll(int sign) {
             addStates(states, sign);
             watchedKeys.add((long) sign * watched);
-            bufferBytes.add(sign * (requestBytes + replyBytes));
+            buffers(states).add(sign * (requestBytes + replyBytes));
             if (session.standalone()) {
                 ofServers.addAndGet(session.standaloneServer(), sign);
             }
@@ -169,7 +177,7 @@ public final class ClientSums {
             BlockedClient waiting = session.suspension().blocked();
             int keys = session.profile().watched();
             int now = (waiting == null ? 0 : waiting.isTimed() ? BLOCKED | TIMED : BLOCKED) | (session.subscribed() ? SUBSCRIBED : 0)
-                    | (keys > 0 ? WATCHING : 0) | (replica ? REPLICA : 0);
+                    | (keys > 0 ? WATCHING : 0) | (replica ? REPLICA : 0) | (session.noKeyEviction() ? NO_KEY_EVICTION : 0);
             long bytes = replica ? 0
                     : session.inputCapacity() + session.transaction().bytes() + inMemory(session.withheld().countedBytes());
             if (now != states || keys != watched || bytes != requestBytes) {
@@ -214,12 +222,18 @@ public final class ClientSums {
                 addStates(newStates & ~states, 1);
                 addStates(states & ~newStates, -1);
                 add(watchedKeys, (long) newWatched - watched);
-                add(bufferBytes, newRequestBytes + newReplyBytes - requestBytes - replyBytes);
+                long movedBytes = ((states ^ newStates) & NO_KEY_EVICTION) == 0 ? 0 : bytes();
+                add(buffers(states), -movedBytes);
+                add(buffers(newStates), newRequestBytes + newReplyBytes - bytes() + movedBytes);
             }
             states = newStates;
             watched = newWatched;
             requestBytes = newRequestBytes;
             replyBytes = newReplyBytes;
+        }
+
+        private LongAdder buffers(int ofStates) {
+            return (ofStates & NO_KEY_EVICTION) == 0 ? bufferBytes : exemptBytes;
         }
 
         private void addStates(int which, int sign) {

@@ -166,7 +166,7 @@ public final class Suspension {
      * {@link MemoryClaims#open} describes the parameters.
      */
     public boolean awaitMemory(MemoryClaims claims, long bytes, long boundBytes, Set<Long> keys) {
-        MemoryClaim claim = claims.open(bytes, boundBytes, session.bufferBytes(), keys, endedClaim);
+        MemoryClaim claim = session.noKeyEviction() ? null : claims.open(bytes, boundBytes, session.bufferBytes(), keys, endedClaim);
         endedClaim = null;
         if (claim != null) {
             reasons.add(Reason.MEMORY);

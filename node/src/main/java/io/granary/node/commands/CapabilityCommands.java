@@ -13,7 +13,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.Reach;
 import java.util.List;
 
-/** CLIENT CAPA and CLIENT IMPORT-SOURCE: what the program behind a connection can do, and that it copies data from another server. */
+/** The subcommands of CLIENT for what the program behind a connection can do, and for copying data from another server. */
 public final class CapabilityCommands {
 
     private final NodeCondition condition;
@@ -32,6 +32,10 @@ public final class CapabilityCommands {
                 Command.of("CLIENT IMPORT-SOURCE", "<ON | OFF>", this::importSource)
                         .reach(Reach.REQUEST)
                         .doc("Valkey 8.1.0", "O(1)", "Marks the client as one that imports data. With `import-mode`, it sees expired keys.")
+                        .flags(NOSCRIPT, LOADING, STALE),
+                Command.of("CLIENT NO-KEY-EVICTION", "<ON | OFF>", CapabilityCommands::noKeyEviction)
+                        .reach(Reach.REQUEST)
+                        .doc("Granary 0.8.0", "O(1)", "Makes a full node reject the writes of this client instead of evicting keys.")
                         .flags(NOSCRIPT, LOADING, STALE));
     }
 
@@ -42,6 +46,11 @@ public final class CapabilityCommands {
                 call.session().redirects(true);
             }
         }
+        call.reply().ok();
+    }
+
+    private static void noKeyEviction(NodeCall call) {
+        call.session().noKeyEviction(ClientCommands.onOrOff(call, 2));
         call.reply().ok();
     }
 

@@ -272,7 +272,7 @@ public final class ClientCommands {
         call.reply().ok();
     }
 
-    private static boolean onOrOff(NodeCall call, int argument) {
+    static boolean onOrOff(NodeCall call, int argument) {
         boolean on = call.is(argument, "ON");
         if (!on && !call.is(argument, "OFF")) {
             throw Errors.SYNTAX;

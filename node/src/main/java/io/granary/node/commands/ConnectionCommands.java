@@ -146,6 +146,7 @@ public final class ConnectionCommands {
         session.imports(false);
         session.asking(false);
         session.noTouch(false);
+        session.noKeyEviction(false);
         session.profile().noEvict(false);
         session.profile().name("");
         session.replyMode(ReplyMode.ON);

@@ -113,6 +113,7 @@ public final class DumpCommands {
     private void restore(SlotCall call) {
         if (RestoredPart.isIn(call.request())) {
             try (RdbValue part = value(call)) {
+                requireHeadroom(call, part.bytes().length(), 0);
                 RestoredPart.append(call, part);
             }
             call.reply().ok();
@@ -197,7 +198,8 @@ public final class DumpCommands {
 
     private static void put(SlotCall call, long previous, RdbValue value, long expiryMs, RestoreOptions options) {
         int formerType = call.formerType(call.store(), previous);
-        long record = value.isInParts() ? putParts(call, value, expiryMs) : putWhole(call, value, expiryMs);
+        long replacedBytes = previous == SlotStore.NONE ? 0 : call.store().plainMemoryUsage(previous);
+        long record = value.isInParts() ? putParts(call, value, expiryMs, replacedBytes) : putWhole(call, value, expiryMs, replacedBytes);
         record = DataTypes.KINDS.of(value.type()).applyLimits(call.store(), record, call.hash(KEY), call.settings().limits());
         if (previous != SlotStore.NONE) {
             call.store().announce(record);
@@ -215,8 +217,9 @@ public final class DumpCommands {
         }
     }
 
-    private static long putWhole(SlotCall call, RdbValue value, long expiryMs) {
+    private static long putWhole(SlotCall call, RdbValue value, long expiryMs, long replacedBytes) {
         Request request = call.request();
+        requireHeadroom(call, value.bytes().length() <= replacedBytes ? 0 : ValueIntake.storedBytes(value) - replacedBytes, 0);
         if (value.bytes().length() > 2 * request.extent()) {
             call.requireMemory(value.bytes().length());
         }
@@ -226,13 +229,15 @@ public final class DumpCommands {
     }
 
     /** Builds a large value in a separate store, because its payload may turn out to be damaged in the middle. */
-    private static long putParts(SlotCall call, RdbValue value, long expiryMs) {
+    private static long putParts(SlotCall call, RdbValue value, long expiryMs, long replacedBytes) {
         SlotStore workbench = call.workbench();
+        long emptyBytes = workbench.bytes();
         Request request = call.request();
         try {
             long made = ValueIntake.insert(
                     workbench, request.bytes(), request.offset(KEY), request.length(KEY), call.hash(KEY),
-                    value, call.settings().limits(), NO_EXPIRY);
+                    value, call.settings().limits(), NO_EXPIRY,
+                    bytes -> requireHeadroom(call, bytes - replacedBytes, workbench.bytes() - emptyBytes));
             requireOfReplicas(call, value.type(), Encoding.of(workbench.encoding(made)));
             return call.move(workbench, made, call.store(), KEY, expiryMs);
         } catch (RdbException damaged) {
@@ -244,6 +249,12 @@ public final class DumpCommands {
             if (made != SlotStore.NONE) {
                 workbench.remove(made, call.hash(KEY));
             }
+        }
+    }
+
+    private static void requireHeadroom(SlotCall call, long bytes, long builtBytes) {
+        if (call instanceof NodeCall node) {
+            node.requireHeadroom(KEY, bytes, builtBytes);
         }
     }
 

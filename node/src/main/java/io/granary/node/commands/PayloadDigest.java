@@ -39,7 +39,7 @@ public final class PayloadDigest implements AutoCloseable {
             MemorySegment key = arena.allocate(1);
             SlotStore store = keyspace.store(0, 0);
             long hash = keyspace.hash(key, 0, 1);
-            long record = ValueIntake.insert(store, key, 0, 1, hash, value, CollectionLimits.DEFAULT, NO_EXPIRY);
+            long record = ValueIntake.insert(store, key, 0, 1, hash, value, CollectionLimits.DEFAULT, NO_EXPIRY, _ -> { });
             try {
                 return new DatasetDigest().ofValue(store, record);
             } finally {

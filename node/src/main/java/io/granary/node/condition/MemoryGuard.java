@@ -11,7 +11,6 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.MemoryBudget;
-import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
@@ -26,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -68,6 +68,14 @@ public final class MemoryGuard implements AutoCloseable {
     /** The part of {@code maxmemory} by which a conversion of values may exceed it on the replica of a full primary. */
     private static final long REPLICA_DIVISOR = 32;
 
+    /** A write that must cause no eviction leaves free so many bytes, and this part of the limit, for tables and new clients. */
+    private static final long MARGIN_BYTES = 32 << 10;
+    private static final long MARGIN_DIVISOR = 256;
+    /** It also leaves memory for the next dictionary, which counts as data before it has saved any. */
+    private static final long DICTIONARY_BYTES = 256 << 10;
+    /** A higher {@code maxmemory} helps only if the ceiling is this part above it. */
+    private static final long RAISE_DIVISOR = 10;
+
     private final MemoryBudget budget;
     private final DataCeiling ceiling;
     private final DataHold hold;
@@ -89,6 +97,7 @@ public final class MemoryGuard implements AutoCloseable {
     private final GroupGuard groups;
     private volatile long openBytesMax;
     private volatile boolean countsPlainBytes;
+    private volatile LongSupplier clientBytes = () -> 0;
     private volatile Runnable afterEvictions = () -> { };
 
     /** @param limitMax the highest {@code maxmemory} that there is room for, in bytes */
@@ -204,6 +213,11 @@ public final class MemoryGuard implements AutoCloseable {
         throw new IllegalStateException("no eviction policy: " + policy.value());
     }
 
+    /** Sets the counter of the client buffers that count towards {@code maxmemory}. */
+    public void countClients(LongSupplier bytes) {
+        clientBytes = bytes;
+    }
+
     /** Sets what a thread does after it has evicted keys for a command. */
     public void afterEvictions(Runnable work) {
         afterEvictions = work;
@@ -289,10 +303,58 @@ public final class MemoryGuard implements AutoCloseable {
     }
 
     private long headroomBelow(long maxmemory) {
-        // a replica has no ceiling, and a new primary gets it only with the next review
+        return Math.min(maxmemory, ceilingBytes()) - keyspace.usedMemory() - groups.unusedReserves();
+    }
+
+    /** A replica has no ceiling, and a new primary gets it only with the next review. This is the ceiling that they would have. */
+    private long ceilingBytes() {
         long known = ceiling.bytes();
-        long most = Math.min(maxmemory, known == Long.MAX_VALUE ? budget.sizing().dataBytesMax() : known);
-        return most - keyspace.usedMemory() - groups.unusedReserves();
+        return known == Long.MAX_VALUE ? budget.sizing().dataBytesMax() : known;
+    }
+
+    /** The figure for operators and tools. A replica reports what it could take as a primary. */
+    public Headroom headroom() {
+        long maxmemory = maxmemoryBytes();
+        long ceilingBytes = ceilingBytes();
+        if (Math.min(maxmemory, ceilingBytes) == Long.MAX_VALUE) {
+            return Headroom.UNLIMITED;
+        }
+        boolean closed = ceiling.staysClosed();
+        Headroom.Limit lowest = maxmemory <= ceilingBytes && !limit.isAuto() && !closed ? Headroom.Limit.MAXMEMORY
+                : budget.limit().isAssigned() ? Headroom.Limit.MEMORY_LIMIT : Headroom.Limit.MACHINE;
+        return new Headroom(closed ? 0 : Math.max(0, Math.min(maxmemory, ceilingBytes) - takenBytes()), lowest);
+    }
+
+    /** The step that gives the node more headroom, as a sentence without its full stop. */
+    public String advice() {
+        String step = headroom().limit() != Headroom.Limit.MAXMEMORY ? "Give the node more memory"
+                : ceilingBytes() - effectiveLimit() < effectiveLimit() / RAISE_DIVISOR ? "Give the node more memory and a higher maxmemory"
+                : "Raise maxmemory";
+        return step + ", delete keys, or move slots to other primaries";
+    }
+
+    /**
+     * The error for a write that would bring the node or a memory group too close to a limit at which keys are evicted; null if it fits.
+     * A write that frees memory needs no margin. Takes no lock.
+     *
+     * @param written the numbers of the groups with keys that the write may change, as bits
+     * @param builtBytes what the write has allocated so far. It counts for the node, but not yet for the groups
+     */
+    public @Nullable CommandException refusalWithoutEviction(long written, long bytes, long builtBytes) {
+        boolean aboveReserve = written == 0;
+        for (long left = written; left != 0; left &= left - 1) {
+            int number = Long.numberOfTrailingZeros(left);
+            if (groups.freeBytes(number) < withMargin(bytes + builtBytes, groups.limitBytes(number))) {
+                return groups.eviction(number).full();
+            }
+            aboveReserve |= groups.aboveReserve(number) + bytes + builtBytes >= 0;
+        }
+        long dictionaryBytes = bytes > 0 && keyspace.compression().isOn() ? DICTIONARY_BYTES : 0;
+        return aboveReserve && freeBytes() < withMargin(bytes, effectiveLimit()) + dictionaryBytes ? full() : null;
+    }
+
+    private static long withMargin(long bytes, long limitBytes) {
+        return bytes <= 0 ? bytes : bytes + MARGIN_BYTES + limitBytes / MARGIN_DIVISOR;
     }
 
     /** Whether the policies allow evictions, here or on the primary, and the latest one has found keys. */
@@ -433,7 +495,7 @@ public final class MemoryGuard implements AutoCloseable {
             String size = most == effectiveLimit() && !ceiling.isClosed() ? HumanBytes.of(most)
                     : (budget.limit().isAssigned() ? "memory-limit " : "the machine's ") + HumanBytes.of(budget.limit().bytes());
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
-                    state + " (" + size + ")").fact("maxmemory", most).fact("used-bytes", most - free));
+                    state + " (" + size + ")").fact("maxmemory", most).fact("used-bytes", most - free).advising(advice()));
         }
     }
 
@@ -461,7 +523,7 @@ public final class MemoryGuard implements AutoCloseable {
     private long maxmemoryBytes() {
         long most = effectiveLimit();
         return most == 0 ? Long.MAX_VALUE
-                : most - (budget.limit().isAssigned() ? 0 : budget.ledger().bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
+                : most - (budget.limit().isAssigned() ? 0 : clientBytes.getAsLong()) - BYTES_MIN;
     }
 
     /**

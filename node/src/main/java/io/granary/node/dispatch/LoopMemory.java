@@ -59,6 +59,8 @@ final class LoopMemory implements AutoCloseable {
     private long unreviewedNanos;
     private long writingNanos;
     private boolean backlog;
+    /** Whether the latest {@link #refusal} was decided without the remover. */
+    private boolean withoutRemoval;
 
     LoopMemory(DispatchServices services, RandomGenerator random) {
         this.services = services;
@@ -110,6 +112,11 @@ final class LoopMemory implements AutoCloseable {
     /** Frees memory for a unit that may add data. Returns its error if that fails. No lock is held. */
     @Nullable CommandException refusal(ClientSession session, Unit unit) {
         long groups = groupsOf(session, unit);
+        CommandException full = session.noKeyEviction() ? guard.refusalWithoutEviction(groups, expectedBytes(session, unit), 0) : null;
+        withoutRemoval = full != null;
+        if (full != null) {
+            return full;
+        }
         added = true;
         written |= groups;
         creditBytes = SPENT;
@@ -121,9 +128,17 @@ final class LoopMemory implements AutoCloseable {
         }
     }
 
+    /** What a unit is expected to add to the data. RESTORE checks the real size of its value itself. */
+    private static long expectedBytes(ClientSession session, Unit unit) {
+        if (unit.isTransaction()) {
+            return session.transaction().bytes();
+        }
+        return unit.command().name().startsWith("RESTORE") ? 0 : unit.request().extent();
+    }
+
     /** Whether the unit of the latest {@link #refusal} has to wait, whatever the result was. */
     boolean isStalled() {
-        return remover.isStalled();
+        return !withoutRemoval && remover.isStalled();
     }
 
     /** Removes keys after a batch that has taken so long, so that the next request finds the node within its limits. No lock is held. */

@@ -424,6 +424,22 @@ public class NodeCall extends SlotCall {
         memory.require(bytes);
     }
 
+    /**
+     * Refuses a value that would cause evictions, if the client has sent CLIENT NO-KEY-EVICTION.
+     *
+     * @param bytes by how much the data are about to grow
+     * @param builtBytes the part of the value that has been built, and does not count for the memory group of the key yet
+     */
+    public void requireHeadroom(int keyArg, long bytes, long builtBytes) {
+        if (caller instanceof ClientSession client && client.noKeyEviction() && !memory.wrote()) {
+            int group = keyspace().groups().of(database(), request().bytes(), request().offset(keyArg), request().length(keyArg));
+            CommandException full = services.memory().refusalWithoutEviction(group == 0 ? 0 : 1L << group, bytes, builtBytes);
+            if (full != null) {
+                throw full;
+            }
+        }
+    }
+
     @Override
     public void preventRepetition() {
         memory.preventRepetition();

@@ -2,6 +2,8 @@ package io.granary.node.info;
 
 import io.granary.node.condition.GroupFigures;
 import io.granary.node.condition.GroupGuard;
+import io.granary.node.condition.Headroom;
+import io.granary.node.condition.MemoryGuard;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.LongSetting;
 import io.granary.node.process.MemoryBudget;
@@ -14,7 +16,7 @@ import java.util.Locale;
 
 /** {@code # Memory}: how much is used, and how well. */
 public record MemorySection(
-        MemoryFigures figures, LongSetting limit, ChoiceSetting policy, KeyspaceStats keyspace, ScriptFigures scripts, GroupGuard groups,
+        MemoryFigures figures, LongSetting limit, ChoiceSetting policy, KeyspaceStats keyspace, ScriptFigures scripts, MemoryGuard guard,
         MemoryBudget budget, CompressionFigures compression) implements InfoSection {
 
     @Override
@@ -25,6 +27,7 @@ public record MemorySection(
     @Override
     public void write(InfoWriter out) {
         MemoryFigures.Snapshot now = figures.now();
+        GroupGuard groups = guard.groups();
         out.size("used_memory", now.used())
                 .size("used_memory_rss", now.resident())
                 .size("used_memory_peak", now.peak())
@@ -87,7 +90,10 @@ public record MemorySection(
     }
 
     private void writeBudget(InfoWriter out) {
-        out.size("memory_limit", budget.limit().bytes())
+        Headroom headroom = guard.headroom();
+        out.field("memory_headroom", headroom.bytes())
+                .field("memory_headroom_limit", headroom.limit().text())
+                .size("memory_limit", budget.limit().bytes())
                 .field("memory_pressure", budget.measuredPressure().ordinal())
                 .field("memory_limit_used", budget.ledger().usedBytes());
         for (MemoryPart part : MemoryPart.values()) {

@@ -15,36 +15,41 @@ import org.jspecify.annotations.Nullable;
  * @param cause a clause that continues the node's address: {@code refuses writes, because its memory is full (10.00M)}
  * @param facts figures for programs, by names that the code explains
  * @param wayOut null unless the node waits for an operator, and knows the command that ends this
+ * @param step the advice without a way out: that of the code, unless the node knows a better one
  */
 public record Problem(
         ProblemCode code, Effect effect, SlotSet slots, List<String> nodes, String cause, Map<String, String> facts,
-        @Nullable WayOut wayOut) {
+        @Nullable WayOut wayOut, String step) {
 
     /** A problem that concerns no slots and no other nodes. */
     public static Problem of(ProblemCode code, Effect effect, String cause) {
-        return new Problem(code, effect, SlotSet.EMPTY, List.of(), cause, Map.of(), null);
+        return new Problem(code, effect, SlotSet.EMPTY, List.of(), cause, Map.of(), null, code.advice());
     }
 
     public Problem in(SlotSet concerned) {
-        return new Problem(code, effect, concerned, nodes, cause, facts, wayOut);
+        return new Problem(code, effect, concerned, nodes, cause, facts, wayOut, step);
     }
 
     public Problem causing(Effect other) {
-        return new Problem(code, other, slots, nodes, cause, facts, wayOut);
+        return new Problem(code, other, slots, nodes, cause, facts, wayOut, step);
     }
 
     public Problem with(List<String> involved) {
-        return new Problem(code, effect, slots, List.copyOf(involved), cause, facts, wayOut);
+        return new Problem(code, effect, slots, List.copyOf(involved), cause, facts, wayOut, step);
     }
 
     public Problem fact(String name, Object value) {
         Map<String, String> more = new TreeMap<>(facts);
         more.put(name, value.toString());
-        return new Problem(code, effect, slots, nodes, cause, Collections.unmodifiableMap(more), wayOut);
+        return new Problem(code, effect, slots, nodes, cause, Collections.unmodifiableMap(more), wayOut, step);
     }
 
     public Problem endedBy(@Nullable WayOut way) {
-        return new Problem(code, effect, slots, nodes, cause, facts, way);
+        return new Problem(code, effect, slots, nodes, cause, facts, way, step);
+    }
+
+    public Problem advising(String better) {
+        return new Problem(code, effect, slots, nodes, cause, facts, wayOut, better);
     }
 
     /** The {@link #facts}, and those of the way out. */
@@ -58,6 +63,6 @@ public record Problem(
 
     /** What an operator should do, as a sentence without its full stop. */
     public String advice() {
-        return wayOut == null ? code.advice() : wayOut.advice();
+        return wayOut == null ? step : wayOut.advice();
     }
 }

@@ -181,6 +181,7 @@ final class ExportedNames {
             flushed_keys_kept
             mem_flushed_keys mem_flushed_keys_bytes
             mem_snapshot_values mem_snapshot_values_bytes
+            memory_headroom memory_headroom_bytes
             memory_limit memory_limit_bytes
             memory_limit_used memory_limit_used_bytes
             mem_budget_data mem_budget_data_bytes

@@ -66,7 +66,8 @@ final class ShadowKeys implements KeyBatch.Taker {
         locate(key, entry.key().segment());
         MemorySegment name = freeName(key, entry.key().segment());
         try {
-            complete(key, ValueIntake.insert(key.store, name, key.offset, key.length, key.hash, entry.value(), limits, key.expiryMs));
+            complete(key, ValueIntake.insert(
+                    key.store, name, key.offset, key.length, key.hash, entry.value(), limits, key.expiryMs, _ -> { }));
         } catch (CommandException _) {
             removePart(key, name);
             throw RdbException.ofValue(damage(key), key.position);

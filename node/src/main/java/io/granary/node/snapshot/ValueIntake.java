@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.LongConsumer;
 
 /** Stores values from an RDB or from the payload of a RESTORE. A large value becomes a tree, part by part. */
 public final class ValueIntake {
@@ -23,7 +24,16 @@ public final class ValueIntake {
     /** A longer value leaves its buffer while it is stored. */
     private static final long COPIED_BYTES_MAX = 1 << 20;
 
+    /** A collection that was read as a whole has more bytes only if it has few, long elements. */
+    private static final long CONVERTED_BYTES_MAX = 64 << 10;
+
     private ValueIntake() {}
+
+    /** About the most memory that a value, or its current part, takes in a store. A tree of short elements is three times as large. */
+    public static long storedBytes(RdbValue value) {
+        long bytes = value.bytes().length();
+        return value.type() == ValueType.STRING ? bytes : bytes + 2 * Math.min(bytes, CONVERTED_BYTES_MAX);
+    }
 
     /** Whether a value was read as a whole, and should not be in memory twice. */
     private static boolean isLong(RdbValue value) {
@@ -35,12 +45,13 @@ public final class ValueIntake {
      * Stores a value under a new key. Returns its record. A {@linkplain #isLong long} value has lost its bytes afterwards.
      *
      * @param limits decide how the value is encoded
+     * @param beforePart gets the {@link #storedBytes} of each part of a large value before it is stored. It may throw
      * @throws RdbException if the value is damaged, with the reason; a part of it may be in the store
      * @throws IOException if the source cannot be read; a part of the value may be in the store
      */
     public static long insert(
             SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash,
-            RdbValue value, CollectionLimits limits, long expiryMs) throws IOException {
+            RdbValue value, CollectionLimits limits, long expiryMs, LongConsumer beforePart) throws IOException {
         if (!value.isInParts()) {
             NativeBytes bytes = value.bytes();
             int kind = DataTypes.KINDS.kindOf(value.type(), value.form(), bytes.segment(), 0, bytes.length(), limits);
@@ -57,6 +68,7 @@ public final class ValueIntake {
         ValueKind kind = DataTypes.KINDS.of(value.type());
         long record = insertEmpty(store, key, keyOffset, keyLength, hash, value, expiryMs);
         do {
+            beforePart.accept(storedBytes(value));
             record = kind.add(store, record, hash, value.bytes().segment(), 0, limits);
         } while (value.nextPart());
         if (!store.isLarge(record) && !Encoding.of(store.encoding(record)).isCompact()) {

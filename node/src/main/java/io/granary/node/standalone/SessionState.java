@@ -77,6 +77,7 @@ final class SessionState {
         fields.put("lib-ver", profile.libraryVersion());
         fields.put("no-evict", flag(profile.noEvict()));
         fields.put("no-touch", flag(session.noTouch()));
+        fields.put("no-key-eviction", flag(session.noKeyEviction()));
         fields.put("silent", flag(session.replyMode() == ReplyMode.OFF));
         fields.put("skips", flag(session.replyMode() == ReplyMode.SKIP_NEXT));
         fields.put("wrote", flag(profile.lastWriteOffset() > 0));
@@ -159,6 +160,7 @@ final class SessionState {
         profile.libraryVersion(fields.getOrDefault("lib-ver", ""));
         profile.noEvict(is("no-evict"));
         session.noTouch(is("no-touch"));
+        session.noKeyEviction(is("no-key-eviction"));
         if (is("wrote")) {
             // this node has the client's writes, somewhere before the end of its log
             profile.lastWriteOffset(services.log().endOf(Effects.NO_SLOT));

@@ -12,10 +12,10 @@ import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.TargetMemory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -42,16 +42,13 @@ final class Outbox implements AutoCloseable {
     private record Note(byte[] key, Object[] command) {}
 
     private final Connection connection;
-    private final Address address;
-    private final int database;
     private final boolean granary;
     private final DumpPayload.Receiver receiver;
     private final PresentKeys present;
     private final Refusals refusals;
-    private final MemoryCheck memory;
+    private final boolean compresses;
+    private final TargetMemory memory;
     private final List<Object[]> values = new ArrayList<>();
-    /** About how much memory each value will take. */
-    private final List<Long> sizes = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     /** The keys that the node has refused since the last batch began. */
     private final Set<ByteBuffer> refused = new HashSet<>();
@@ -64,23 +61,23 @@ final class Outbox implements AutoCloseable {
     private long bulkBytesMax;
 
     /** @param connection to the node, which has selected the database */
-    Outbox(Connection connection, NodeReport node, int database, PresentKeys present, Refusals refusals, MemoryCheck memory) {
+    Outbox(Connection connection, NodeReport node, int database, PresentKeys present, Refusals refusals, MemoryCheck check)
+            throws IOException {
         this.connection = connection;
-        address = node.address();
-        this.database = database;
         granary = node.isGranary();
         receiver = DumpPayload.Receiver.of(node.version());
         this.present = present;
         this.refusals = refusals;
-        this.memory = memory;
+        compresses = check.compresses(node.address());
+        // An empty node can evict only keys that the files still have. So it may become as full as the cache that was saved.
+        memory = check.hadKeys(node.address()) ? check.guard(node.address(), connection) : TargetMemory.unguarded(connection);
     }
 
     void add(byte[] key, RdbEntry entry) throws IOException {
         if (values.isEmpty()) {
             refused.clear();
         }
-        PartSender parts = memory.compresses(address) && RestoreParts.suits(entry.value())
-                ? new PartSender(connection, address, database, memory, checksMemory()) : null;
+        PartSender parts = compresses && RestoreParts.suits(entry.value()) ? new PartSender(connection, memory) : null;
         if (parts != null && parts.isAccepted()) {
             count(key, parts.send(key, entry.value(), entry.expiryMs(), present == PresentKeys.REPLACED));
         } else {
@@ -100,7 +97,6 @@ final class Outbox implements AutoCloseable {
             return;
         }
         values.add(restore(key, payload, entry));
-        sizes.add(KeyCensus.bytes(key, entry.value().bytes().length()));
     }
 
     /** Adds the limit of a collection that was added before. */
@@ -158,12 +154,11 @@ final class Outbox implements AutoCloseable {
      * @throws IOException if the node refuses a key for a reason that may apply to the others, too
      */
     int send() throws IOException {
-        List<Frame> replies = checksMemory() ? sendAsRoomAllows() : connection.callAll(values);
+        List<Frame> replies = memory.callAll(values, bytes);
         for (int i = 0; i < replies.size(); i++) {
             count((byte[]) values.get(i)[1], replies.get(i));
         }
         values.clear();
-        sizes.clear();
         payloads.close();
         payloads = Arena.ofConfined();
         bytes = 0;
@@ -173,11 +168,6 @@ final class Outbox implements AutoCloseable {
         return keys;
     }
 
-    /** An empty node can evict only keys that the files still have. So it may become as full as the cache that was saved. */
-    private boolean checksMemory() {
-        return memory.appliesTo(address) && memory.hadKeys(address);
-    }
-
     private void count(byte[] key, Frame reply) throws IOException {
         if (reply instanceof ErrorFrame error && !isKept(key, error)) {
             refusals.value(key, error.message());
@@ -185,19 +175,6 @@ final class Outbox implements AutoCloseable {
         } else {
             taken++;
         }
-    }
-
-    private List<Frame> sendAsRoomAllows() throws IOException {
-        List<byte[]> keys = values.stream().map(value -> (byte[]) value[1]).toList();
-        List<Frame> replies = new ArrayList<>();
-        synchronized (memory.turn(address)) {
-            for (int from = 0; from < keys.size(); from = replies.size()) {
-                int count = memory.fitting(keys.subList(from, keys.size()), sizes.subList(from, keys.size()), database, address,
-                        connection);
-                replies.addAll(connection.callAll(values.subList(from, from + count)));
-            }
-        }
-        return replies;
     }
 
     /** Whether an interrupted restoration has written the key. */

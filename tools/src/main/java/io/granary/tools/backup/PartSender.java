@@ -4,13 +4,11 @@ import io.granary.node.commands.StagedRestore;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame;
-import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.InfoText;
-import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.TargetMemory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -18,9 +16,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * Sends long lists and streams {@linkplain RestoreParts in parts} to a node that compresses.
  *
  * @param connection to the node; it has selected the database, and awaits no reply
- * @param checksMemory whether each part must fit without an eviction
+ * @param memory the guard of that connection
  */
-public record PartSender(Connection connection, Address node, int database, MemoryCheck memory, boolean checksMemory) {
+public record PartSender(Connection connection, TargetMemory memory) {
 
     /** A node with an older replica does not compress, whatever its directive says, and refuses parts. */
     public boolean isAccepted() throws IOException {
@@ -35,7 +33,7 @@ public record PartSender(Connection connection, Address node, int database, Memo
     public Frame send(byte[] key, RdbValue value, long expiryMs, boolean replace) throws IOException {
         return StagedRestore.run(key, Long.toHexString(ThreadLocalRandom.current().nextLong()),
                 (temporary, receiver) -> RestoreParts.write(temporary, value, request -> sendPart(temporary, request, receiver)),
-                expiryMs, replace, request -> connection.callAll(List.<Object[]>of(request.toArray())).getFirst());
+                expiryMs, replace, request -> memory.callAll(List.<Object[]>of(request.toArray()), 0).getFirst());
     }
 
     private void sendPart(byte[] temporary, List<MemorySegment> request, RestoreParts.Receiver receiver) throws IOException {
@@ -44,13 +42,7 @@ public record PartSender(Connection connection, Address node, int database, Memo
             throw new IOException(Refusals.text(StagedRestore.realKey(temporary),
                     "an element or its pending entries are longer than proto-max-bulk-len; raise it, and repeat the command"));
         }
-        synchronized (memory.turn(node)) {
-            if (checksMemory) {
-                // under the name of a present key, the part would count as its replacement
-                byte[] absent = Arrays.copyOf(temporary, temporary.length + 1);
-                memory.fitting(List.of(absent), List.of(bytes), database, node, connection);
-            }
-            receiver.accept(request);
-        }
+        memory.beforeBatch(bytes);
+        receiver.accept(request);
     }
 }

@@ -376,10 +376,15 @@ final class Advice {
     private String room(NodeReport full) {
         List<NodeReport> owners = survey.owners().stream().filter(NodeReport::reachable).toList();
         double even = owners.stream().mapToLong(NodeReport::limitedBytes).average().orElse(0);
-        if (owners.size() > 1 && owners.stream().allMatch(owner -> owner.maxMemory() == 0 || even < ROOMY * (double) owner.maxMemory())) {
+        if (owners.size() > 1 && owners.stream().allMatch(owner -> even < ROOMY * capacityBytes(owner))) {
             return "Run " + survey.command("rebalance", "--by memory") + "; if this does not help, raise the limit. " + raisedLimit(full);
         }
         return raisedLimit(full);
+    }
+
+    private static double capacityBytes(NodeReport node) {
+        long bytes = MemoryLimit.of(node).getFirst().forNewKeys(node.info()).limitBytes();
+        return bytes == 0 ? Double.POSITIVE_INFINITY : (double) bytes;
     }
 
     private boolean allHaveLimits() {
@@ -387,6 +392,9 @@ final class Advice {
     }
 
     private String raisedLimit(NodeReport full) {
+        if (MemoryLimit.isLimitedByProcess(full.info())) {
+            return "Give " + full.address() + " " + mb(memory(full).memoryBytes() * MORE) + " of memory";
+        }
         // a node without a limit must not get one
         boolean limited = allHaveLimits();
         List<NodeReport> nodes = limited ? survey.answering() : List.of(full);

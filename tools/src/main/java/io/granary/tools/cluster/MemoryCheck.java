@@ -1,16 +1,12 @@
 package io.granary.tools.cluster;
 
-import com.google.common.collect.Lists;
 import io.granary.node.config.MemoryGroupList;
-import io.granary.resp.Frame;
-import io.granary.resp.Frame.IntegerFrame;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.MemoryGroup;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,48 +16,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.IntStream;
 
 /**
- * Keeps a command that puts keys into primaries from filling them. A full cache accepts each key and evicts another one, so its replies
- * tell nothing. The command therefore asks three times:
+ * Tells whether the keys of a command fit into their primaries: before its first step from an estimate ({@link #requireRoom}), and at its
+ * end from the counters of evictions ({@link #evictions}). In between, the primaries decide themselves ({@link TargetMemory}).
  *
- * <ol>
- *   <li>before its first step, with an estimate of all keys: {@link #requireRoom};
- *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing:
- *       {@link #fitting};
- *   <li>at its end: {@link #evictions}.
- * </ol>
- *
- * <p>Keys that fit must not be refused, also if they fill a node. So the first estimate is a low one, and the batches come close to the
- * limit.
- *
- * <p>Several threads may use a check.
+ * <p>Keys that fit must not be refused, also if they fill a node. So the estimate is a low one. Several threads may use a check.
  */
 public final class MemoryCheck {
 
     private static final String NO_ROOM = "the keys do not fit into the memory of their targets";
     private static final String CONTINUES = "; the same command continues when there is room";
 
-    /** The buffers of a request count towards {@code maxmemory}, too. They take up to this multiple of its keys, within these bounds. */
-    private static final int BUFFER_FACTOR = 4;
-    private static final long BUFFER_BYTES_MIN = 32 << 10;
-    private static final long BUFFER_BYTES_MAX = 1 << 20;
-    /** A nearly full target is asked for so many sizes at once, because a longer pipeline would need a larger buffer. */
-    private static final int SIZES_AT_ONCE = 64;
-
-    /** A key is taken to replace itself unless its estimate is higher than this multiple of the present key. */
-    private static final int SAME_KEY_FACTOR = 2;
-
     /** The memory for the marker that a standby has in each slot, with its place in a table. */
     private static final long MARKER_BYTES = 160;
-    /** A full target that compresses gets so long to begin a training, and so long to make room with the new dictionary. */
-    private static final int TRAINING_BEGIN_SECONDS = 5;
-    private static final int TRAINING_END_SECONDS = 300;
-    /** Such a target keeps up to this part of its limit free for the values that clients are editing. */
-    private static final int OPEN_DIVISOR = 128;
-    /** It also needs room for its next dictionary, which counts as data before it has saved any. */
-    private static final long DICTIONARY_BYTES = 256 << 10;
 
     private final Survey cluster;
     private final Access access;
@@ -77,7 +45,6 @@ public final class MemoryCheck {
     private final Set<MemoryLimit> filled = ConcurrentHashMap.newKeySet();
 
     private final Set<Address> compressing = new HashSet<>();
-    private final Map<Address, Object> turns = new ConcurrentHashMap<>();
 
     private MemoryCheck(Survey cluster, List<NodeReport> targets, Access access, boolean refuses, String alternative) {
         this.cluster = cluster;
@@ -126,7 +93,7 @@ public final class MemoryCheck {
                 groups.put(primary.address(), expected);
                 expected.forEach(group -> ofNode.add(new MemoryLimit(primary.address(), group.name(), 0,
                         group.clusterWide() ? group.limitBytes() * primary.slots().size() / Slot.COUNT : group.limitBytes(), true, 0,
-                        group.clusterWide())));
+                        group.clusterWide(), 0)));
             }
         }
     }
@@ -150,11 +117,16 @@ public final class MemoryCheck {
     }
 
     public boolean appliesTo(Address target) {
-        return refuses && before(target).stream().anyMatch(limit -> limit.limitBytes() > 0);
+        return refuses && forNewKeys(target).stream().anyMatch(limit -> limit.limitBytes() > 0);
     }
 
     private List<MemoryLimit> before(Address target) {
         return limits.getOrDefault(target, List.of());
+    }
+
+    private List<MemoryLimit> forNewKeys(Address target) {
+        return cluster.find(target).map(node -> before(target).stream().map(limit -> limit.forNewKeys(node.info())).toList())
+                .orElse(before(target));
     }
 
     public Demand newDemand() {
@@ -184,7 +156,7 @@ public final class MemoryCheck {
 
     /** As the other method, for uncompressed sizes. It asks for the estimate only if the keys do not fit without compression. */
     public void requireRoom(Demand all, double certain, CompressedShare compressed, boolean mayBePresent) throws IOException {
-        boolean needed = compressing.stream().filter(this::appliesTo).flatMap(target -> before(target).stream())
+        boolean needed = compressing.stream().filter(this::appliesTo).flatMap(target -> forNewKeys(target).stream())
                 .anyMatch(limit -> limit.limitBytes() > 0 && all.bytesFor(limit) * certain > roomBytes(limit, mayBePresent));
         double share = needed ? Math.min(certain, compressed.estimate()) : certain;
         requireRoom(all, limit -> roomBytes(limit, mayBePresent) / (compresses(limit.node()) ? share : certain));
@@ -198,7 +170,7 @@ public final class MemoryCheck {
         List<String> lacks = new ArrayList<>();
         for (NodeReport primary : cluster.primaries()) {
             noteFilled(primary.address(), all);
-            for (MemoryLimit limit : before(primary.address())) {
+            for (MemoryLimit limit : forNewKeys(primary.address())) {
                 if (limit.limitBytes() > 0 && all.bytesFor(limit) > roomBytes.applyAsDouble(limit)) {
                     lacks.add(limit.lack(all.bytesFor(limit), cluster));
                 }
@@ -222,100 +194,47 @@ public final class MemoryCheck {
                 .flatMap(limit -> limit.excess(cluster).stream()).toList(), NO_ROOM + "; nothing was changed");
     }
 
-    /** A thread holds this monitor from {@link #fitting} until the target has the keys. Otherwise several threads would share one room. */
-    public Object turn(Address target) {
-        return turns.computeIfAbsent(target, _ -> new Object());
-    }
-
     /**
-     * How many of the first keys of a batch a target can take now.
+     * Makes a target refuse the keys of a connection that do not fit. No reply may be outstanding.
      *
-     * @param sizes about how much memory each key will take
-     * @param connection to the target, with the database of the keys
-     * @throws IOException if not even one key fits, or the target has evicted keys
+     * @return what the sender of the keys asks before each batch, and after a refusal
      */
-    public int fitting(List<byte[]> keys, List<Long> sizes, int database, Address target, Connection connection) throws IOException {
-        Demand batch = demand(keys, sizes, database, target);
-        noteFilled(target, batch);
-        List<MemoryLimit> now = requireNoEvictions(target, connection);
-        if (lacks(batch, now).isEmpty()) {
-            return keys.size();
+    public TargetMemory guard(Address target, Connection connection) throws IOException {
+        if (!appliesTo(target)) {
+            return TargetMemory.unguarded(connection);
         }
-        List<Long> growth = growth(keys, sizes, connection);
-        for (int count = keys.size(); ; count /= 2) {
-            Demand some = demand(keys.subList(0, count), growth, database, target);
-            List<String> lacks = lacks(some, now);
-            if (count == 1 && !lacks.isEmpty() && compresses(target) && fitsAfterTraining(some, target, connection)) {
-                return count;
-            }
-            if (lacks.isEmpty() || count == 1) {
-                requireNone(lacks, NO_ROOM + CONTINUES);
-                return count;
-            }
-        }
+        boolean refusesItself = TargetMemory.forbidEviction(connection);
+        // otherwise any of its limits may evict keys for the command
+        filled.addAll(refusesItself ? before(target).subList(0, 1) : before(target));
+        return new TargetMemory(connection, new TargetMemory.Guard(this, target, refusesItself));
     }
 
-    /** Keys can arrive faster than a target trains its dictionary. */
-    private boolean fitsAfterTraining(Demand batch, Address target, Connection connection) throws IOException {
-        Deadline.Condition fits = () -> lacks(batch, requireNoEvictions(target, connection)).isEmpty();
-        Deadline end = Deadline.inSeconds(TRAINING_END_SECONDS);
-        for (boolean trained = true; trained && !end.passed(); ) {
-            // asked first, so that the check also follows a training that ends meanwhile
-            trained = trains(connection);
-            if (Deadline.inSeconds(TRAINING_BEGIN_SECONDS).await(fits)) {
-                return true;
-            }
-            trained |= trains(connection);
-        }
-        return false;
-    }
-
-    private static boolean trains(Connection target) throws IOException {
-        return "1".equals(Replies.texts(target.call("COMPRESSION", "STATUS")).get("running"));
-    }
-
-    private Demand demand(List<byte[]> keys, List<Long> sizes, int database, Address target) {
-        Demand demand = newDemand();
-        for (int i = 0; i < keys.size(); i++) {
-            demand.add(target, database, keys.get(i), sizes.get(i));
-        }
-        return demand;
-    }
-
-    private List<String> lacks(Demand batch, List<MemoryLimit> now) {
-        return now.stream().filter(limit -> {
-            long bytes = batch.bytesFor(limit);
-            long freeBytes = limit.bytesUntilLimit() - (compresses(limit.node()) ? reserveForCompression(limit) : 0);
-            return bytes > 0 && bytes + Math.clamp(BUFFER_FACTOR * bytes, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX) > freeBytes;
-        }).map(limit -> limit.lack(batch.bytesFor(limit), cluster)).toList();
-    }
-
-    private static long reserveForCompression(MemoryLimit limit) {
-        return (limit.limitBytes() / OPEN_DIVISOR) + (limit.isOfNode() ? DICTIONARY_BYTES : 0);
-    }
-
-    /** The sizes without those of the keys that the target has with the same names. */
-    private static List<Long> growth(List<byte[]> keys, List<Long> sizes, Connection target) throws IOException {
-        List<Frame> replies = new ArrayList<>();
-        for (List<byte[]> some : Lists.partition(keys, SIZES_AT_ONCE)) {
-            replies.addAll(target.callAll(some.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList()));
-        }
-        return IntStream.range(0, keys.size()).mapToObj(i -> {
-            long present = replies.get(i) instanceof IntegerFrame(long bytes) ? bytes : 0;
-            return sizes.get(i) <= SAME_KEY_FACTOR * present ? 0 : sizes.get(i) - present;
-        }).toList();
-    }
-
-    /** Requires that a target has evicted no keys so far. Returns its present limits. */
-    private List<MemoryLimit> requireNoEvictions(Address target, Connection connection) throws IOException {
-        List<MemoryLimit> now = MemoryLimit.of(target, InfoText.parse(connection.text("INFO")));
+    /** Requires that a target which cannot refuse keys has evicted none so far, and is not close to evicting for so many bytes. */
+    void requireDistance(Address target, InfoText info, long bytes) throws IOException {
+        List<MemoryLimit> now = MemoryLimit.of(target, info);
         requireNone(evictions(now), NO_ROOM + CONTINUES);
-        return now;
+        MemoryLimit whole = now.getFirst();
+        if (whole.evicts() && bytes > whole.bytesUntilFull()) {
+            throw refusal(List.of(whole.lack(bytes, cluster)), NO_ROOM + CONTINUES);
+        }
+    }
+
+    /** The failure of a command whose key a target has refused with this error. */
+    IOException refusal(Address target, InfoText info, String error) {
+        List<MemoryLimit> now = MemoryLimit.of(target, info);
+        MemoryLimit limit = now.stream().filter(group -> !group.isOfNode() && error.endsWith(" Memory group: " + group.group()))
+                .findFirst().orElse(now.getFirst().forNewKeys(info));
+        boolean isAtLimit = limit.limitBytes() > 0 && error.startsWith("OOM command not allowed");
+        return refusal(List.of(isAtLimit ? limit.reached(cluster) : target + " answers: " + error), NO_ROOM + CONTINUES);
+    }
+
+    private IOException refusal(List<String> lacks, String refusal) {
+        return new IOException(refusal + ". " + alternative + "\n" + String.join("\n", lacks));
     }
 
     private void requireNone(List<String> lacks, String refusal) throws IOException {
         if (refuses && !lacks.isEmpty()) {
-            throw new IOException(refusal + ". " + alternative + "\n" + String.join("\n", lacks));
+            throw refusal(lacks, refusal);
         }
     }
 

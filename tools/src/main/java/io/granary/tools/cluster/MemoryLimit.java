@@ -1,5 +1,7 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.condition.Headroom.Limit;
+import io.granary.node.process.DataSizing;
 import io.granary.node.system.HumanBytes;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Caller;
@@ -16,9 +18,11 @@ import java.util.stream.Stream;
  * @param evicts false if the node refuses writes instead
  * @param evictedKeys a counter; that of the whole node includes those of its groups
  * @param clusterWide whether the limit grows with the slots of the node
+ * @param processBytes the memory limit of the process, if this limit is the part of it that is left for data; otherwise 0
  */
 public record MemoryLimit(
-        Address node, String group, long usedBytes, long limitBytes, boolean evicts, long evictedKeys, boolean clusterWide) {
+        Address node, String group, long usedBytes, long limitBytes, boolean evicts, long evictedKeys, boolean clusterWide,
+        long processBytes) {
 
     /** Stands for {@code maxmemory} in place of the name of a group. */
     static final String WHOLE_NODE = "";
@@ -43,18 +47,41 @@ public record MemoryLimit(
             if (field.startsWith(GROUP_FIELD)) {
                 InfoText parts = info.parts(field);
                 limits.add(new MemoryLimit(node, field.substring(GROUP_FIELD.length()), parts.number("bytes"), parts.number("limit"),
-                        !parts.text("policy").equals(NO_EVICTION), parts.number("evicted"), parts.text("scope").equals("cluster")));
+                        !parts.text("policy").equals(NO_EVICTION), parts.number("evicted"), parts.text("scope").equals("cluster"), 0));
             }
         });
         // a node that is full evicts keys of its groups, whatever its own policy is
         boolean evicts = !info.text("maxmemory_policy").equals(NO_EVICTION) || limits.stream().anyMatch(MemoryLimit::evicts);
         limits.addFirst(new MemoryLimit(
-                node, WHOLE_NODE, usedBytes(info), Math.max(0, info.number("maxmemory")), evicts, info.number("evicted_keys"), false));
+                node, WHOLE_NODE, usedBytes(info), Math.max(0, info.number("maxmemory")), evicts, info.number("evicted_keys"), false, 0));
         return limits;
     }
 
     static List<MemoryLimit> of(NodeReport node) {
         return of(node.address(), node.info());
+    }
+
+    /**
+     * This limit for new keys, by the headroom that its node reports. Redis, Valkey and Granary 0.7 report none. The free memory of a
+     * machine is no firm limit, so it counts only at a node with {@code maxmemory}.
+     */
+    MemoryLimit forNewKeys(InfoText info) {
+        long headroom = info.number("memory_headroom");
+        if (!isOfNode() || headroom < 0 || (limitBytes == 0 && !info.text("memory_headroom_limit").equals(Limit.MEMORY_LIMIT.text()))) {
+            return this;
+        }
+        // the keys may belong to groups with unused reserves
+        long free = headroom + of(node, info).stream().skip(1)
+                .mapToLong(limit -> Math.max(0, reserveBytes(info, limit.group) - limit.usedBytes)).sum();
+        if (!isLimitedByProcess(info)) {
+            return free == 0 ? withUsage(Math.max(usedBytes, limitBytes)) : withUsage(limitBytes - free);
+        }
+        return new MemoryLimit(node, group, usedBytes, usedBytes + free, evicts, evictedKeys, false, info.number("memory_limit"));
+    }
+
+    /** Whether a node needs more memory to take more data, and not only a higher {@code maxmemory}. */
+    static boolean isLimitedByProcess(InfoText info) {
+        return Stream.of(Limit.MEMORY_LIMIT, Limit.MACHINE).map(Limit::text).anyMatch(info.text("memory_headroom_limit")::equals);
     }
 
     /** The eviction policy of a memory group or of {@link #WHOLE_NODE}; empty if the node has no such group. */
@@ -106,7 +133,7 @@ public record MemoryLimit(
 
     /** How many further bytes a node with a {@code maxmemory} takes until it counts as full. */
     public static long freeBytes(NodeReport node) {
-        return Math.max(0, of(node).getFirst().bytesUntilFull());
+        return Math.max(0, of(node).getFirst().forNewKeys(node.info()).bytesUntilFull());
     }
 
     /** Negative if the limit is nearly reached. */
@@ -125,7 +152,7 @@ public record MemoryLimit(
     }
 
     MemoryLimit withUsage(long bytes) {
-        return new MemoryLimit(node, group, bytes, limitBytes, evicts, evictedKeys, clusterWide);
+        return new MemoryLimit(node, group, bytes, limitBytes, evicts, evictedKeys, clusterWide, processBytes);
     }
 
     /** The limit with the same name among those of a node. */
@@ -137,6 +164,12 @@ public record MemoryLimit(
     String lack(long arrivingBytes, Survey cluster) {
         return node + " uses " + HumanBytes.of(usedBytes) + " and would get " + HumanBytes.of(arrivingBytes) + ", but " + name() + " is "
                 + HumanBytes.of(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster);
+    }
+
+    /** Says that the node has refused a key at this limit, and how to raise it. */
+    String reached(Survey cluster) {
+        return node + " uses " + HumanBytes.of(usedBytes) + ", and " + name() + " is " + HumanBytes.of(limitBytes) + ". "
+                + advice(usedBytes, cluster);
     }
 
     /** Says that the node is above this limit, and how to raise it; empty if it is not, or evicts no keys. */
@@ -169,11 +202,18 @@ public record MemoryLimit(
     }
 
     private String name() {
+        if (processBytes > 0) {
+            return "the part of its memory (memory-limit " + HumanBytes.of(processBytes) + ") that is left for data";
+        }
         return isOfNode() ? "its maxmemory" : "the limit of its memory group " + group;
     }
 
     private String advice(long neededBytes, Survey cluster) {
         long megabytes = (long) Math.ceil(Math.max(neededBytes / FULL / FULL, limitBytes * RAISE_MIN) / MB);
+        if (processBytes > 0) {
+            double bytes = Math.max(processBytes * RAISE_MIN, (double) DataSizing.limitFor(megabytes * MB));
+            return "Give it " + (long) Math.ceil(bytes / MB) + "mb of memory";
+        }
         if (!isOfNode()) {
             return "Raise it in memory-group to " + megabytes + "mb for this node";
         }

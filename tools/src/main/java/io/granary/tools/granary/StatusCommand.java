@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import static io.granary.tools.cluster.NodeEntry.SHORT_ID;
 
 import com.google.common.collect.ImmutableMap;
+import io.granary.node.system.HumanBytes;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -45,8 +46,10 @@ final class StatusCommand implements Callable<Integer> {
     private static final int RANGES_SHOWN = 3;
     /** The ranges of slots, or why a node does not answer. */
     private static final String RANGES = "ranges";
+    private static final String HEADROOM = "headroom";
     /** The columns that a narrow terminal omits, in this order. */
-    private static final List<String> DISPENSABLE = List.of("uptime", "memory", RANGES, "keys", "node", "zone", "of", "slots");
+    private static final List<String> DISPENSABLE =
+            List.of("uptime", HEADROOM, "memory", RANGES, "keys", "node", "zone", "of", "slots");
     /** The table and the lines with the versions and the promise show these. */
     private static final Set<Kind> ONLY_IN_CHECK =
             Set.of(Kind.SLOT_UNCOVERED, Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.BUILDS_DIFFER, Kind.PROMISE_SHORT);
@@ -113,21 +116,27 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static Table table(Survey survey) {
-        Table table = new Table("node", "address", "zone", "role", "of", "state", "slots", RANGES, "keys", "memory", "uptime");
+        Table table = new Table("node", "address", "zone", "role", "of", "state", "slots", RANGES, "keys", "memory", HEADROOM, "uptime");
         for (NodeReport report : survey.reports()) {
             if (report.problem() == null) {
                 NodeEntry self = report.self();
                 table.row(self.id().substring(0, SHORT_ID), report.address().toString(), report.zone().isEmpty() ? "-" : report.zone(),
                         report.role(), primary(self, survey), report.state(), Table.grouped(self.slotCount()), ranges(self.slots()),
                         Table.grouped(report.keys()),
-                        report.info().text("used_memory_human"), uptime(report.info().number("uptime_in_seconds")));
+                        report.info().text("used_memory_human"), headroom(report), uptime(report.info().number("uptime_in_seconds")));
             } else {
                 String id = report.id().isEmpty() ? "-" : report.id().substring(0, SHORT_ID);
-                table.row(id, report.address().toString(), "-", "-", "-", report.state(), "-", report.problem(), "-", "-", "-");
+                table.row(id, report.address().toString(), "-", "-", "-", report.state(), "-", report.problem(), "-", "-", "-", "-");
             }
         }
-        Table zoned = survey.reports().stream().allMatch(report -> report.zone().isEmpty()) ? table.without("zone") : table;
+        Table limited = survey.reports().stream().allMatch(report -> headroom(report).equals("-")) ? table.without(HEADROOM) : table;
+        Table zoned = survey.reports().stream().allMatch(report -> report.zone().isEmpty()) ? limited.without("zone") : limited;
         return survey.isCluster() ? zoned : zoned.without("node").without("slots").without(RANGES);
+    }
+
+    private static String headroom(NodeReport report) {
+        long bytes = report.info().number("memory_headroom");
+        return bytes < 0 ? "-" : HumanBytes.of(bytes);
     }
 
     private static String primary(NodeEntry self, Survey survey) {

@@ -24,6 +24,7 @@ import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.TargetMemory;
 import io.granary.tools.following.UncopiedState;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,6 +32,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,8 +68,7 @@ public final class Importing implements AutoCloseable {
     private final Refusals refusals = new Refusals();
     /** Compares values; null until there are some to compare. */
     private @Nullable PayloadDigest digest;
-    /** The sizes of the next keys that {@link #fitting} has left to the checks of their parts. */
-    private final IdentityHashMap<byte[], Long> unchecked = new IdentityHashMap<>();
+    private final Map<Target.Place, TargetMemory> guards = new HashMap<>();
     private long imported;
     private long withoutDatabase;
 
@@ -212,34 +213,16 @@ public final class Importing implements AutoCloseable {
 
     // ---- a batch
 
+    private TargetMemory guard(Target.Place place) throws IOException {
+        TargetMemory guard = guards.get(place);
+        if (guard == null) {
+            guard = memory.guard(place.node(), target.line(place).connection());
+            guards.put(place, guard);
+        }
+        return guard;
+    }
+
     private void send(List<byte[]> keys, int database) throws IOException {
-        for (int from = 0; from < keys.size(); ) {
-            int count = fitting(keys.subList(from, keys.size()), database);
-            sendFitting(keys.subList(from, from + count), database);
-            from += count;
-        }
-    }
-
-    /**
-     * How many of the first keys their owner can take. The server deletes a key that has arrived, so an evicted key would exist nowhere.
-     */
-    private int fitting(List<byte[]> keys, int database) throws IOException {
-        Target.Place place = target.place(keys.getFirst(), database);
-        if (!memory.appliesTo(place.node())) {
-            return keys.size();
-        }
-        List<Long> sizes = new ArrayList<>(source.sizes(keys));
-        for (int i = 0; i < keys.size() && memory.compresses(place.node()); i++) {
-            if (sizes.get(i) > RestoreParts.WHOLE_BYTES_MAX && source.connection().text("TYPE", keys.get(i)).matches("list|stream")) {
-                // Each part gets its own check. The keys after it have to see how much memory it has left.
-                unchecked.put(keys.get(i), sizes.set(i, (long) SHORT_PAYLOAD_BYTES));
-                return memory.fitting(keys.subList(0, i + 1), sizes, database, place.node(), target.line(place).connection());
-            }
-        }
-        return memory.fitting(keys, sizes, database, place.node(), target.line(place).connection());
-    }
-
-    private void sendFitting(List<byte[]> keys, int database) throws IOException {
         Batch batch = new Batch(keys, database, Set.of());
         batch.send();
         if (batch.moved) {
@@ -247,14 +230,12 @@ public final class Importing implements AutoCloseable {
         }
         // one by one, so that a key that changes all the time does not hold up the others
         for (byte[] key : batch.left) {
-            // the key may have another owner now
-            fitting(List.of(key), database);
             Batch one = new Batch(List.of(key), database, batch.placed);
-            one.send();
+            one.sendWhenItFits();
             for (int i = 1; i < ATTEMPTS_MAX && !one.left.isEmpty(); i++) {
                 Deadline.pause(RETRY_MS);
                 target.refresh();
-                one.send();
+                one.sendWhenItFits();
             }
             if (!one.left.isEmpty()) {
                 one.withdraw();
@@ -277,6 +258,8 @@ public final class Importing implements AutoCloseable {
         /** For the values that were sent, except the last {@link #unanswered} ones. */
         private final List<Frame> replies = new ArrayList<>();
         private int unanswered;
+        /** The error for a key that did not fit; null if all did. */
+        private @Nullable Frame full;
 
         /** @param placed keys that an earlier batch has sent, although the server still has them */
         Batch(List<byte[]> keys, int database, Set<byte[]> placed) {
@@ -285,14 +268,24 @@ public final class Importing implements AutoCloseable {
             this.placed.addAll(placed);
         }
 
+        void sendWhenItFits() throws IOException {
+            for (send(); full != null; send()) {
+                guard(target.place(keys.getFirst(), database)).awaitMemory(full);
+            }
+        }
+
         /** Sends the keys, or sends them again. */
         void send() throws IOException {
             left.clear();
             replies.clear();
             moved = false;
+            full = null;
             Target.Place place = target.place(keys.getFirst(), database);
             Target.Line line = target.line(place);
-            noteNewKeys(line);
+            // the server deletes a key that has arrived, so an evicted key would exist nowhere
+            TargetMemory guard = guard(place);
+            guard.beforeBatch(guard.needsSizes() ? source.sizes(keys).stream().mapToLong(Long::longValue).sum() : 0);
+            List<byte[]> absent = noteNewKeys(line);
             List<byte[]> sent = new ArrayList<>();
             List<byte[]> gone = new ArrayList<>();
             List<Source.Lifetime> lifetimes = source.watch(keys);
@@ -308,8 +301,13 @@ public final class Importing implements AutoCloseable {
             readReplies(line);
             List<byte[]> arrived = new ArrayList<>();
             List<byte[]> present = new ArrayList<>();
+            List<byte[]> unfit = new ArrayList<>();
             for (int i = 0; i < replies.size(); i++) {
-                if (!(replies.get(i) instanceof ErrorFrame refusal)) {
+                if (guard.isRefusal(replies.get(i))) {
+                    full = replies.get(i);
+                    unfit.add(sent.get(i));
+                    left.add(sent.get(i));
+                } else if (!(replies.get(i) instanceof ErrorFrame refusal)) {
                     arrived.add(sent.get(i));
                 } else if (refusal.code().equals(BUSY)) {
                     present.add(sent.get(i));
@@ -328,14 +326,21 @@ public final class Importing implements AutoCloseable {
                 placed.addAll(arrived);
                 left.addAll(arrived);
             }
-        }
-
-        private void noteNewKeys(Target.Line line) throws IOException {
             UnfinishedKeys unfinished = source.unfinished();
             if (unfinished != null) {
-                List<Frame> found = line.connection().callAll(keys.stream().map(key -> new Object[] {"EXISTS", key}).toList());
-                unfinished.add(IntStream.range(0, keys.size()).filter(i -> found.get(i).text().equals("0")).mapToObj(keys::get).toList());
+                unfinished.remove(unfit.stream().filter(absent::contains).toList());
             }
+        }
+
+        private List<byte[]> noteNewKeys(Target.Line line) throws IOException {
+            UnfinishedKeys unfinished = source.unfinished();
+            if (unfinished == null) {
+                return List.of();
+            }
+            List<Frame> found = line.connection().callAll(keys.stream().map(key -> new Object[] {"EXISTS", key}).toList());
+            List<byte[]> absent = IntStream.range(0, keys.size()).filter(i -> found.get(i).text().equals("0")).mapToObj(keys::get).toList();
+            unfinished.add(absent);
+            return absent;
         }
 
         /** Deletes the keys from the cluster again, because the server keeps them. */
@@ -353,24 +358,17 @@ public final class Importing implements AutoCloseable {
 
         /** Passes on a value. Returns false if the key is gone, or its value is too long. */
         private boolean pass(byte[] key, Source.Lifetime lifetime, Target.Place place) throws IOException {
-            Long uncheckedBytes = unchecked.remove(key);
             long length = source.payloads().next();
             if (length == Payloads.NONE) {
                 return false;
             }
             Target.Line line = target.line(place);
-            if (uncheckedBytes != null || (length > SHORT_PAYLOAD_BYTES && memory.compresses(place.node()))) {
+            if (length > SHORT_PAYLOAD_BYTES && memory.compresses(place.node())) {
                 try (NativeBytes bytes = new NativeBytes()) {
                     source.payloads().copy(length, Channels.newOutputStream(bytes.asChannel()));
                     MemorySegment payload = bytes.segment().asSlice(0, length);
                     readReplies(line);
-                    if (passInParts(key, lifetime, payload, place)) {
-                        return true;
-                    }
-                    if (uncheckedBytes != null) {
-                        memory.fitting(List.of(key), List.of(uncheckedBytes), database, place.node(), line.connection());
-                    }
-                    return passWhole(key, lifetime, payload, length, line);
+                    return passInParts(key, lifetime, payload, place) || passWhole(key, lifetime, payload, length, line);
                 }
             }
             boolean passed = passWhole(key, lifetime, new Payload(source.payloads(), length), length, line);
@@ -384,7 +382,7 @@ public final class Importing implements AutoCloseable {
         private boolean passInParts(byte[] key, Source.Lifetime lifetime, MemorySegment payload, Target.Place place) throws IOException {
             try (RdbValue value = DumpPayload.readInParts(payload)) {
                 Target.Line line = target.line(place);
-                PartSender parts = new PartSender(line.connection(), place.node(), database, memory, memory.appliesTo(place.node()));
+                PartSender parts = new PartSender(line.connection(), guard(place));
                 if (!RestoreParts.suits(value) || !parts.isAccepted()) {
                     return false;
                 }

@@ -41,6 +41,13 @@ final class UnfinishedKeys {
         }
     }
 
+    /** Forgets keys that the cluster has refused. */
+    void remove(List<byte[]> keys) throws IOException {
+        if (allowed && !keys.isEmpty()) {
+            ask(removal(keys));
+        }
+    }
+
     boolean contains(byte[] key) throws IOException {
         return allowed && ask(request("SISMEMBER", List.of(key))) instanceof IntegerFrame(long found) && found == 1;
     }

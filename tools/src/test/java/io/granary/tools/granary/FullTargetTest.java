@@ -80,12 +80,13 @@ class FullTargetTest extends EmbeddedStories {
     }
 
     @Test
-    void anImportStopsAtTheMemoryLimitAndContinuesWhenItIsRaised() throws IOException {
+    void anImportThatExceedsTheMemoryLimitMovesNothingUntilItIsRaised() throws IOException {
         String any = startCache(1, "0");
-        tell(0, "CONFIG", "SET", "memory-limit", "5mb");
+        tell(0, "CONFIG", "SET", "memory-limit", "4mb");
         try (EmbeddedCluster old = server("key:")) {
-            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "10").err()).contains("memory-limit");
-            assertThat(keys(cluster.node(0))).isPositive().isGreaterThanOrEqualTo(KEYS - keys(old.node(0)));
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "10").err())
+                    .contains("nothing was changed", "memory-limit 4.00M", "mb of memory").doesNotContain("CONFIG SET maxmemory");
+            assertThat(keys(old.node(0))).isEqualTo(KEYS);
 
             tell(0, "CONFIG", "SET", "memory-limit", "64mb");
             Run.expecting(0, "import", any, "--from", old.node(0).address());
@@ -102,6 +103,29 @@ class FullTargetTest extends EmbeddedStories {
                     .contains("the same command continues", any + " uses ");
             assertThat(keys(cluster.node(0))).isPositive().isEqualTo(KEYS - keys(old.node(0)));
         }
+    }
+
+    /** The target treats a user without the command as Redis, Valkey and Granary 0.7 treat all users. */
+    @Test
+    void anImportStopsBeforeATargetThatCannotRefuseKeysEvictsSome() throws IOException {
+        String any = startCache(2, "5mb");
+        for (int node = 0; node < 2; node++) {
+            tell(node, "ACL", "SETUSER", "default", "-client|no-key-eviction");
+        }
+        try (EmbeddedCluster old = server("{b}")) {
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "20").err())
+                    .contains("the same command continues", "and would get");
+            assertThat(keys(cluster.node(0))).isPositive().isEqualTo(KEYS - keys(old.node(0)));
+        }
+    }
+
+    @Test
+    void statusShowsTheHeadroomAndAdvisesTheLimitThatBinds() throws IOException {
+        String any = startCache(1, "0");
+        fill(cluster.node(0), "key:");
+        tell(0, "CONFIG", "SET", "maxmemory-policy", "noeviction", "maxmemory", "100mb", "memory-limit", "6mb");
+        await().untilAsserted(() -> assertThat(Run.of("status", any).out())
+                .contains("headroom", "Give " + any + " 9mb of memory").doesNotContain("CONFIG SET maxmemory"));
     }
 
     @Test
