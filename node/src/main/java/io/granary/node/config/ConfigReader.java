@@ -8,6 +8,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -172,18 +174,15 @@ final class ConfigReader {
                 if (!configuration.quorumLines().read(name, values)) {
                     configuration.noteWithoutEffect(name);
                 }
+            } else if (name.equals("loadmodule") && !values.isEmpty()) {
+                loadModule(values, source.file(number));
             } else if (setting == null) {
                 readSpecial(name, values);
                 if (name.equals("user") || name.equals("role")) {
                     configuration.origins().declared(name + ' ' + values.getFirst(), source.file(number));
                 }
             } else {
-                assign(setting, option ? spelledAsYesOrNo(setting, values) : values);
-                Path file = source.file(number);
-                configuration.origins().declared(setting.name(), file);
-                if (file == null || !file.equals(configuration.file()) || !Files.isRegularFile(file)) {
-                    configuration.noteOutsideOfFile(setting);
-                }
+                assign(setting, option ? spelledAsYesOrNo(setting, values) : values, source.file(number));
             }
         } catch (BadValueException refused) {
             if (!name.startsWith("search-") || setting == null || values.isEmpty()) {
@@ -191,6 +190,25 @@ final class ConfigReader {
             }
             // version 0.3.0 started with any value of these directives
             configuration.noteWithoutEffect("the invalid value of " + name);
+        }
+    }
+
+    /** As in Redis 8, a directive takes precedence over the option with the same effect, wherever it is. */
+    private void loadModule(List<String> values, @Nullable Path file) throws BadValueException {
+        Map<String, String> directives = new ModuleLines(configuration).load(values.getFirst(), values.subList(1, values.size()));
+        for (Map.Entry<String, String> directive : directives.entrySet()) {
+            String name = directive.getKey();
+            if (assigned.contains(name) || !wanted.test(name)) {
+                continue;
+            }
+            try {
+                assign(Objects.requireNonNull(configuration.find(name)), List.of(directive.getValue()), file);
+            } catch (BadValueException refused) {
+                if (!name.startsWith("search-")) {
+                    throw new BadValueException("the option for " + name + " is invalid: " + refused.getMessage());
+                }
+                configuration.noteWithoutEffect("the invalid value of " + name);
+            }
         }
     }
 
@@ -223,7 +241,8 @@ final class ConfigReader {
         };
     }
 
-    private void assign(Setting setting, List<String> values) throws BadValueException {
+    /** @param file that has the line; null if it comes from elsewhere */
+    private void assign(Setting setting, List<String> values, @Nullable Path file) throws BadValueException {
         ValueSyntax syntax = setting.directive().syntax();
         if (!syntax.takesManyWords() && values.size() != 1) {
             throw new BadValueException("wrong number of arguments");
@@ -234,6 +253,10 @@ final class ConfigReader {
         }
         boolean first = assigned.add(setting.name()) && syntax.linesAddUp();
         configuration.assignFromFile(setting, syntax.parse(words, first ? "" : setting.raw()));
+        configuration.origins().declared(setting.name(), file);
+        if (file == null || !file.equals(configuration.file()) || !Files.isRegularFile(file)) {
+            configuration.noteOutsideOfFile(setting);
+        }
     }
 
     private void readSpecial(String name, List<String> values) throws BadValueException, ConfigFileException {
@@ -244,7 +267,6 @@ final class ConfigReader {
             case "rename-command" -> values.size() == 2 && configuration.rename(values.get(0), values.get(1));
             case "user", "role" -> !values.isEmpty() && configuration.users().declare(name, values);
             case "source" -> configuration.sources().declare(values);
-            case "loadmodule" -> new ModuleLines(configuration).load(values);
             case "sentinel" -> !values.isEmpty() && refuse("sentinel directive while not in sentinel mode");
             default -> new ModuleLines(configuration).set(name, values);
         };

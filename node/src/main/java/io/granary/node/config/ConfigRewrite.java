@@ -45,7 +45,7 @@ final class ConfigRewrite {
     private final boolean everything;
     /** Whether values are written even if they were not changed: all of them, or, if the file is gone, those that are not initial. */
     private boolean unchangedToo;
-    /** Whether a directive needs a line even if it has its initial value: an included file may have another value. */
+    /** Whether a directive needs a line even if it has its initial value: an included file or a module's option may have another one. */
     private boolean initialToo;
     private boolean signed;
     /** Whether the latest line belongs to a {@code source}, whose further lines may begin with the name of a directive. */
@@ -130,7 +130,7 @@ final class ConfigRewrite {
         if (setting != null || name.equals(USER) || name.equals(ROLE)) {
             places.computeIfAbsent(setting == null ? USER : setting.name(), _ -> new ArrayDeque<>()).add(lines.size());
         }
-        initialToo |= name.equals(INCLUDE);
+        initialToo |= name.equals(INCLUDE) || name.equals("loadmodule");
         lines.add(line);
     }
 

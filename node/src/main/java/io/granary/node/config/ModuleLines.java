@@ -1,6 +1,8 @@
 package io.granary.node.config;
 
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -10,12 +12,13 @@ import java.util.regex.Pattern;
 final class ModuleLines {
 
     /** Such as {@code rejson.so}, {@code redisearch.so} and {@code libvalkey_bloom.so}. */
-    private static final Pattern BUILT_IN = Pattern.compile("(lib)?(re|redis?|valkey[-_]?)?(json|search|bloom|vset|timeseries)([.].*)?");
+    private static final Pattern BUILT_IN =
+            Pattern.compile("(?:lib)?(?:re|redis?|redis[-_]|valkey[-_]?)?(json|search|bloom|vset|timeseries|tls|lua)(?:[.].*)?");
 
-    private static final Pattern BUNDLED = Pattern.compile("redis(gears|compat)([.].*)?");
+    private static final Pattern BUNDLED = Pattern.compile("(lib)?redis(gears|graph|compat)([.].*)?");
 
     /** Redis writes a dash after the name of the module, and Valkey a dot. */
-    private static final Pattern SETTING = Pattern.compile("(search|json|bf|cf|ts)[-.].+");
+    private static final Pattern SETTING = Pattern.compile("(search|json|bf|cf|ts|redisgears_2)[-.].+");
 
     private final Configuration configuration;
 
@@ -23,20 +26,28 @@ final class ModuleLines {
         this.configuration = configuration;
     }
 
-    /** Reads the arguments of {@code loadmodule}: a file, and the options of its module. Returns false if they are missing. */
-    boolean load(List<String> values) throws BadValueException {
-        if (values.isEmpty()) {
-            return false;
-        }
-        String file = Latin1.lower(values.getFirst().substring(values.getFirst().lastIndexOf('/') + 1));
+    /**
+     * Reads the arguments of {@code loadmodule}: a file, and the options of its module.
+     *
+     * @return the directives that the options stand for, with their values
+     */
+    Map<String, String> load(String path, List<String> words) throws BadValueException {
+        String file = Latin1.lower(path.substring(path.lastIndexOf('/') + 1));
         if (BUNDLED.matcher(file).matches()) {
             configuration.noteWithoutEffect("loadmodule " + file);
-        } else if (!BUILT_IN.matcher(file).matches()) {
-            throw new BadValueException("modules are not supported. JSON, search, time series, Bloom filters and vector sets are built in");
-        } else if (values.size() > 1) {
-            configuration.noteWithoutEffect("the options of loadmodule " + file);
+            return Map.of();
         }
-        return true;
+        Matcher module = BUILT_IN.matcher(file);
+        if (!module.matches()) {
+            throw new BadValueException(
+                    "modules are not supported. JSON, search, time series, Bloom filters, vector sets and TLS are built in");
+        }
+        ModuleOptions options = ModuleOptions.of(module.group(1), words);
+        if (!options.complete()) {
+            // the log does not name them, because they may contain a password
+            configuration.noteWithoutEffect((options.directives().isEmpty() ? "the" : "some") + " options of loadmodule " + file);
+        }
+        return options.directives();
     }
 
     /** Reads a line whose name is not in the table of directives. Returns false if it is no setting of a module. */

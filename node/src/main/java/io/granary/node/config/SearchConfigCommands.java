@@ -19,12 +19,6 @@ import java.util.function.Predicate;
 
 /** FT.CONFIG: the {@link SearchDirectives} under the names of Redis's search module 2. */
 public final class SearchConfigCommands {
-    private static final Map<String, String> DIRECTIVES = Map.of(
-            "DEFAULT_DIALECT", SearchDirectives.DIALECT, "TIMEOUT", SearchDirectives.TIMEOUT, "ON_TIMEOUT", SearchDirectives.ON_TIMEOUT,
-            "MINPREFIX", SearchDirectives.PREFIX, "MAXEXPANSIONS", SearchDirectives.EXPANSIONS,
-            "MAXPREFIXEXPANSIONS", SearchDirectives.EXPANSIONS, "MAXSEARCHRESULTS", SearchDirectives.SEARCH_ROWS,
-            "MAXAGGREGATERESULTS", SearchDirectives.AGGREGATE_ROWS, "DEFAULT_SCORER", SearchDirectives.SCORER);
-
     /** Version 0.3.0 accepted these values from any caller, without an effect. */
     private static final Map<String, String> DEFAULTS_OF_REDIS = Map.of(
             "TIMEOUT", "500", "ON_TIMEOUT", "return", "MINPREFIX", "2", "MAXEXPANSIONS", "200", "DEFAULT_DIALECT", "1");
@@ -64,7 +58,7 @@ public final class SearchConfigCommands {
 
     private void get(SlotCall call) {
         Glob wanted = new Glob(option(call).getBytes(StandardCharsets.ISO_8859_1), false);
-        Map<String, String> found = new TreeMap<>(DIRECTIVES);
+        Map<String, String> found = new TreeMap<>(SearchDirectives.BY_OPTION);
         found.keySet().removeIf(name -> !wanted.matches(name.getBytes(StandardCharsets.ISO_8859_1), name.length()));
         ReplyWriter reply = call.reply();
         if (reply.resp3()) {
@@ -83,7 +77,7 @@ public final class SearchConfigCommands {
     }
 
     private void set(SlotCall call) {
-        String directive = DIRECTIVES.get(option(call));
+        String directive = SearchDirectives.BY_OPTION.get(option(call));
         if (directive == null) {
             throw new CommandException("Invalid option");
         }

@@ -6,6 +6,7 @@ import static io.granary.slots.command.SearchSettings.DEFAULT;
 
 import io.granary.slots.command.SearchSettings;
 import java.util.List;
+import java.util.Map;
 
 /** The directives about searches, and their present values. They have the names of Redis 8. */
 public record SearchDirectives(Configuration configuration) {
@@ -17,6 +18,12 @@ public record SearchDirectives(Configuration configuration) {
     static final String EXPANSIONS = "search-max-prefix-expansions";
     static final String SEARCH_ROWS = "search-max-search-results";
     static final String AGGREGATE_ROWS = "search-max-aggregate-results";
+
+    /** The directives by their names in FT.CONFIG and among the options of {@code loadmodule}. */
+    static final Map<String, String> BY_OPTION = Map.of(
+            "DEFAULT_DIALECT", DIALECT, "TIMEOUT", TIMEOUT, "ON_TIMEOUT", ON_TIMEOUT, "MINPREFIX", PREFIX, "MAXEXPANSIONS", EXPANSIONS,
+            "MAXPREFIXEXPANSIONS", EXPANSIONS, "MAXSEARCHRESULTS", SEARCH_ROWS, "MAXAGGREGATERESULTS", AGGREGATE_ROWS,
+            "DEFAULT_SCORER", SCORER);
 
     static final List<Directive> TABLE = List.of(
             number(DIALECT, 1, 4, DEFAULT.dialect(), "The dialect of a query without `DIALECT`.").effective(),

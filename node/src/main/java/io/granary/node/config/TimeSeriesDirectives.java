@@ -9,6 +9,7 @@ import static io.granary.slots.command.TimeSeriesSettings.DEFAULT;
 import io.granary.slots.command.TimeSeriesSettings;
 import io.granary.slots.packed.DoubleParser;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** The defaults for new time series, and their present values. They have the names of Redis 8. */
@@ -21,6 +22,12 @@ public record TimeSeriesDirectives(Configuration configuration) {
     private static final String COMPACTIONS = "ts-compaction-policy";
     private static final String CHUNK_BYTES = "ts-chunk-size-bytes";
     private static final String ENCODING = "ts-encoding";
+
+    /** The directives by the options of {@code loadmodule}. */
+    static final Map<String, String> BY_OPTION = Map.of(
+            "RETENTION_POLICY", RETENTION, "DUPLICATE_POLICY", DUPLICATES, "IGNORE_MAX_TIME_DIFF", IGNORED_TIME,
+            "IGNORE_MAX_VAL_DIFF", IGNORED_DIFFERENCE, "COMPACTION_POLICY", COMPACTIONS, "CHUNK_SIZE_BYTES", CHUNK_BYTES,
+            "ENCODING", ENCODING, "CHUNK_TYPE", ENCODING);
 
     static final List<Directive> TABLE = List.of(
             number(RETENTION, 0, Long.MAX_VALUE, DEFAULT.retentionMs(), "The default `RETENTION` in milliseconds; 0 for no limit.")

@@ -2,6 +2,7 @@ package io.granary.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.granary.node.kit.TestNode;
 import java.io.ByteArrayInputStream;
@@ -243,10 +244,50 @@ class ConfigReaderTest {
     void theModulesOfRedisAndValkeyAreAcceptedAndTheLogNamesWhatIsLeftOut() throws Exception {
         assertThat(read("loadmodule ./modules/rejson.so", "loadmodule redisbloom.so", "loadmodule /lib/libvalkey_bloom.so").withoutEffect())
                 .isEmpty();
-        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redisgears.so", "search-workers 4",
+        assertThat(read("loadmodule /m/redisearch.so NOGC", "loadmodule /m/redisgears.so", "search-workers 4",
                 "search-_numeric-compress no", "bf-error-rate 0.001", "json.max-path-limit 128").withoutEffect())
                 .containsExactly("the options of loadmodule redisearch.so", "loadmodule redisgears.so", "search-workers",
                         "search-_numeric-compress", "bf-error-rate", "json.max-path-limit");
+    }
+
+    @Test
+    void theFilesOfRedisStackAndOfPackagesWithATlsModuleAreAccepted() throws Exception {
+        assertThat(read("loadmodule /m/tls.so", "loadmodule /m/valkey-tls.so", "loadmodule /m/redis-tls.so",
+                "loadmodule /m/libvalkeylua.so", "loadmodule /m/redisgraph.so THREAD_COUNT 2", "redisgears_2.execution-threads 2")
+                .withoutEffect()).containsExactly("loadmodule redisgraph.so", "redisgears_2.execution-threads");
+    }
+
+    @Test
+    void theOptionsOfModulesSetTheirDirectives() throws Exception {
+        Configuration read = read(
+                "loadmodule /m/redistimeseries.so DUPLICATE_POLICY SUM NUM_THREADS 3 retention_policy 60000 COMPACTION_POLICY "
+                        + "max:1s:1d;avg:1M:0 CHUNK_SIZE_BYTES 128 CHUNK_TYPE UNCOMPRESSED IGNORE_MAX_TIME_DIFF 5 IGNORE_MAX_VAL_DIFF 0.5",
+                "loadmodule /m/redisearch.so MAXSEARCHRESULTS 10000 MAXAGGREGATERESULTS -1 ON_TIMEOUT FAIL MINPREFIX 0");
+
+        assertThat(read.matching(List.of("ts-*"))).containsOnly(
+                entry("ts-duplicate-policy", "sum"), entry("ts-retention-policy", "60000"), entry("ts-chunk-size-bytes", "128"),
+                entry("ts-compaction-policy", "max:1s:1d;avg:1M:0"), entry("ts-encoding", "uncompressed"),
+                entry("ts-ignore-max-time-diff", "5"), entry("ts-ignore-max-val-diff", "0.5"));
+        assertThat(read.matching(List.of("search-*")))
+                .contains(entry("search-max-search-results", "10000"), entry("search-on-timeout", "fail"));
+        assertThat(read.withoutEffect())
+                .containsExactly("some options of loadmodule redistimeseries.so", "the invalid value of search-min-prefix");
+    }
+
+    @Test
+    void aDirectiveTakesPrecedenceOverTheOptionOfAModule() throws Exception {
+        Configuration read = read("ts-retention-policy 1", "loadmodule redistimeseries.so RETENTION_POLICY 2 IGNORE_MAX_TIME_DIFF 3",
+                "ts-ignore-max-time-diff 4");
+        assertThat(read.number("ts-retention-policy").value()).isEqualTo(1);
+        assertThat(read.number("ts-ignore-max-time-diff").value()).isEqualTo(4);
+    }
+
+    @Test
+    void anInvalidOptionOfTimeSeriesIsRefused() {
+        for (String option : List.of("RETENTION_POLICY 1d", "RETENTION_POLICY", "COMPACTION_POLICY max")) {
+            assertThatThrownBy(() -> read("loadmodule redistimeseries.so " + option)).as(option).hasMessageContaining("option");
+        }
+        assertThatThrownBy(() -> read("loadmodule")).hasMessage("Bad directive or wrong number of arguments");
     }
 
     @Test

@@ -101,6 +101,15 @@ class ConfigRewriteTest {
         assertThat(read(file).number("timeout").value()).isZero();
     }
 
+    @Test
+    void anInitialValueIsWrittenIfTheOptionOfAModuleHasAnother() throws Exception {
+        Path file = Files.writeString(folder.resolve("n.conf"), "loadmodule redistimeseries.so RETENTION_POLICY 5\n");
+        Configuration configuration = read(file);
+        configuration.set(List.of("ts-retention-policy", "0"), false);
+        configuration.rewrite();
+        assertThat(read(file).number("ts-retention-policy").value()).isZero();
+    }
+
     /** The file may contain passwords, and may be a link. */
     @Test
     void theFileKeepsItsRightsAndItsPlace() throws Exception {

@@ -33,9 +33,11 @@ final class ConfigurationReference {
             rules, and `role name rule ...` a role. Declare them either this way or in the `aclfile`, but not both. A line
             for the default user takes precedence over `requirepass`. The `sentinel` directive is rejected.
 
-            JSON, search, time series, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are
-            those for Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,
-            `bf-*`, `cf-*`, `ts-*`, `json.*`) have no effect unless they are listed below. Ignored lines are logged.
+            JSON, search, time series, Bloom filters, vector sets and TLS are built in, so `loadmodule` lines for them load nothing.
+            Their options set the matching `ts-*` and `search-*` directives, such as `RETENTION_POLICY` for `ts-retention-policy`,
+            unless a line of its own sets the directive. Lines for Gears and Graph, which Granary does not support, are ignored. Any
+            other module is an error. Other options, and module settings (`search-*`, `bf-*`, `cf-*`, `ts-*`, `json.*`) that are not
+            listed below, have no effect, and are logged.
 
             A JVM cannot daemonize itself, so the `bin/granary-server` launcher implements `daemonize yes`.
             """;
