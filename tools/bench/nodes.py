@@ -48,7 +48,7 @@ class Node:
         connection = self.stack.enter_context(socket.create_connection(("127.0.0.1", self.port), STEP_SECONDS_MAX))
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.stream = self.stack.enter_context(connection.makefile("rwb"))
-        wait_until(lambda: self.info("persistence")["loading"] == "0", "the server has started")
+        wait_until(lambda: self.info("persistence")["loading"] == "0", "the server has started", pause=0.01)
 
     def await_rehearsal(self):
         wait_until(lambda: self.info("server").get("rehearsing") != "1", "the rehearsal has ended", pause=0.2)

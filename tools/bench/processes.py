@@ -94,7 +94,7 @@ def listens(process, port):
     while process.poll() is None and time.monotonic() < until:
         if accepts(port):
             return True
-        time.sleep(0.1)
+        time.sleep(0.01)
     return False
 
 
