@@ -1,4 +1,7 @@
-{{- /* The credentials of the Jobs. They are hooks, too, because the first Job runs before the release has any objects. */}}
+{{- /*
+The credentials of the Jobs. They are hooks, too, because the first Job runs before the release has any objects. They lack the policy
+hook-succeeded, because Helm also applies it when a later hook times out, and the Job still needs them then.
+*/}}
 {{- define "granary.hookAccess" -}}
 metadata:
   name: {{ include "granary.name" . }}-hooks
@@ -6,7 +9,7 @@ metadata:
   annotations:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback,post-install,post-upgrade,post-rollback
     helm.sh/hook-weight: "-1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-delete-policy: before-hook-creation
     argocd.argoproj.io/hook: PreSync,Sync
     argocd.argoproj.io/sync-wave: "-1"
 {{- end }}

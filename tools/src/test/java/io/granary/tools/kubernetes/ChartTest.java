@@ -170,6 +170,14 @@ class ChartTest {
         }
     }
 
+    /** When a Job times out, Helm deletes the earlier hooks that have the policy hook-succeeded. */
+    @Test
+    void theCredentialsOfAJobOutliveTheTimeoutOfHelm() throws IOException {
+        assertThat(render("--set=auth.password=a", "--show-only=templates/hook-access.yaml").lines().map(String::strip))
+                .filteredOn(line -> line.startsWith("helm.sh/hook-delete-policy"))
+                .hasSize(4).containsOnly("helm.sh/hook-delete-policy: before-hook-creation");
+    }
+
     @Test
     void theJobsCheckTheConfigurationOfTheNodes() throws IOException, ConfigFileException {
         Configuration.check(checkedConfiguration(Chart.ALL_OPTIONS, "--set=auth.usersSecret=users,directives.logfile=/data/log"));
