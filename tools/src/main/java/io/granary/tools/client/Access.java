@@ -16,10 +16,18 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutMs bounds the connecting, and then the wait for each piece of a reply
  * @param caller how the operator has given these settings
  * @param previousPassword for nodes that refuse the password during a rotation; null for none
+ * @param clientName the name that connections set with CLIENT SETNAME; null for none
  */
 public record Access(
         @Nullable String user, @Nullable String password, @Nullable TlsClient tls, int timeoutMs, Caller caller,
-        @Nullable String previousPassword) {
+        @Nullable String previousPassword, @Nullable String clientName) {
+
+    /** For connections without a name. */
+    public Access(
+            @Nullable String user, @Nullable String password, @Nullable TlsClient tls, int timeoutMs, Caller caller,
+            @Nullable String previousPassword) {
+        this(user, password, tls, timeoutMs, caller, previousPassword, null);
+    }
 
     /** For a call without options. */
     public Access(@Nullable String user, @Nullable String password, @Nullable TlsClient tls, int timeoutMs) {
@@ -38,22 +46,27 @@ public record Access(
 
     /** The same with another timeout, in ms. */
     public Access waiting(int otherTimeoutMs) {
-        return new Access(user, password, tls, otherTimeoutMs, caller, previousPassword);
+        return new Access(user, password, tls, otherTimeoutMs, caller, previousPassword, clientName);
     }
 
     /** The same for another call of this tool. */
     public Access calledBy(Caller other) {
-        return new Access(user, password, tls, timeoutMs, other, previousPassword);
+        return new Access(user, password, tls, timeoutMs, other, previousPassword, clientName);
+    }
+
+    /** The same for connections with this name. */
+    public Access named(String name) {
+        return new Access(user, password, tls, timeoutMs, caller, previousPassword, name);
     }
 
     public Access withoutPreviousPassword() {
-        return new Access(user, password, tls, timeoutMs, caller, null);
+        return new Access(user, password, tls, timeoutMs, caller, null, clientName);
     }
 
     /** The settings for a second attempt after this reply to AUTH; null if there is none. */
     @Nullable Access after(String reply) {
         return previousPassword != null && reply.contains("WRONGPASS")
-                ? new Access(user, previousPassword, tls, timeoutMs, caller, null) : null;
+                ? new Access(user, previousPassword, tls, timeoutMs, caller, null, clientName) : null;
     }
 
     /** Connects to a node, but does not authenticate. */

@@ -48,6 +48,13 @@ final class CheckCommand implements Callable<Integer> {
             description = "also sample for this long to find hot keys, by CPU time and network traffic")
     private int hotKeysSeconds;
 
+    @Option(names = "--slow-commands", description = "also show the slowest commands in the slow logs of all nodes")
+    private boolean slowCommands;
+
+    @Option(names = "--key-memory",
+            description = "also scan all keys, and show their memory usage by prefix and by type, and the largest keys")
+    private boolean keyMemory;
+
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
@@ -80,12 +87,26 @@ final class CheckCommand implements Callable<Integer> {
         if (hotKeys != null) {
             facts.put("hotKeys", hotKeys.facts());
         }
+        SlowCommandReport slow = slowCommands ? SlowCommandReport.read(survey, options.access()) : null;
+        if (slow != null) {
+            facts.put("slowCommands", slow.facts());
+        }
+        KeyMemoryReport memory = keyMemory ? KeyMemoryReport.measure(survey, options.access()) : null;
+        if (memory != null) {
+            facts.put("keyMemory", memory.facts());
+        }
         screen.print(facts);
         screen.sayService(survey);
         survey.service().besides(findings).forEach(screen::say);
         moves.show(screen);
         if (hotKeys != null) {
             hotKeys.show(screen);
+        }
+        if (slow != null) {
+            slow.show(screen);
+        }
+        if (memory != null) {
+            memory.show(screen);
         }
         SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
         screen.say(verdict(survey.members(), ok, screen));
