@@ -134,7 +134,8 @@ class TimeSeriesTest {
                         + "LABELS l v aggregation AVG time_bucket 60000",
                 "TS.CREATERULE a a_AVG_60000_5000 AGGREGATION AVG 60000 5000",
                 "TS.ADD a " + NOW_MS + " 1 ON_DUPLICATE SUM");
-        assertThat(effectsOf("TS.INCRBY a 2")).containsExactly("TS.INCRBY a 2 TIMESTAMP " + NOW_MS);
+        server.advance(1);
+        assertThat(effectsOf("TS.INCRBY a 2")).containsExactly("TS.INCRBY a 2 TIMESTAMP " + (NOW_MS + 1));
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.granary.node;
 
 import io.granary.node.client.ClientSession;
 import io.granary.node.config.Configuration;
-import io.granary.node.config.SearchDirectives;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.dispatch.SourcedKeys;
@@ -63,14 +62,14 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 () -> node.services().lease().request(), node::loops, node::table, base.clock(), base.faults(), base.log()));
         NodeFeature series = new LabelQueries(storage.keyspace(), new LabelQueries.Services(
                 peers::view, base.condition(), copies.replication()::linked, peers.nodes(), () -> node.services().reads(), node::allocator,
-                base.clock(), base.faults()));
+                () -> node.services().callSettings(), base.clock(), base.faults()));
         if (!base.clustered()) {
             return new Features(List.of(following, sources, indexes, series, undo, compare, sentinel, compression), sourcedKeys, null);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
-                base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current);
+                base.faults(), linkFile(base, "search-links-cluster"), () -> node.services().callSettings());
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
         return new Features(List.of(following, sources, indexes, search, series, undo, compare, balance, sentinel, compression),
                 sourcedKeys,

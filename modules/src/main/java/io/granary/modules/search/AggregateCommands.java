@@ -94,7 +94,7 @@ public final class AggregateCommands {
         SearchCommand search = new SearchCommand(call, index, options.query, text);
         ParsedQuery query = search.query(progress);
         Matches matches = search.find(query, options.addsScores, progress);
-        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call.nowMs());
+        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call);
         FoundDocuments documents = new FoundDocuments(index, fields, matches, query.nearest() != null, options.addsScores);
         if (progress instanceof Finding) {
             documents.resume();

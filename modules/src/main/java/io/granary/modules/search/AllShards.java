@@ -10,6 +10,9 @@ public interface AllShards {
 
     int count();
 
+    /** The same shards, which also get a text that lets them send less. Nodes of version 0.7.0 do not get it. */
+    AllShards within(String scope);
+
     /** The heap for searches on this node. */
     HeapShare share();
 

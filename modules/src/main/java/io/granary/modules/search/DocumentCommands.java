@@ -60,7 +60,7 @@ public final class DocumentCommands {
         for (int i = 2; i < call.argc(); i++) {
             String key = SearchText.of(call.request(), i);
             KeyReader reader = KeyReader.ofHashes(call.store());
-            if (!definition.json() && definition.prefixes().stream().anyMatch(key::startsWith) && call.inspect(i) != SlotStore.NONE
+            if (!definition.json() && definition.prefixes().stream().anyMatch(key::startsWith) && call.lookupRead(i) != SlotStore.NONE
                     && reader.open(key, call.nowMs())) {
                 long mark = call.reply().buffer().mark();
                 call.reply().arrayBefore(mark, 2L * reader.reply(call.reply(), definition::hides));

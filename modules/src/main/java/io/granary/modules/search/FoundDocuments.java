@@ -110,16 +110,19 @@ final class FoundDocuments implements Documents {
 
     @Override
     public @Nullable Value sortKey(int document, String name) {
+        fields.useIndexed(document);
         return fields.shownKey(document, name);
     }
 
     @Override
     public @Nullable Value field(int document, String name) {
+        fields.use(document);
         return fields.field(document, name);
     }
 
     @Override
     public Map<String, Value> all(int document) {
+        fields.use(document);
         return fields.all(document);
     }
 }

@@ -16,6 +16,9 @@ import io.granary.modules.search.text.Highlighter;
 import io.granary.modules.search.text.Letters;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.KeyTouch;
+import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.EvictionPolicy;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -33,6 +36,8 @@ final class FoundFields {
     private final Matches matches;
     private final KeyReader reader;
     private final JsonForm form;
+    private final KeyTouch touch;
+    private final boolean evicts;
     /** Parsed paths and names that are not in the schema. */
     private final Map<String, Source> sources = new HashMap<>();
     /** Asked for only if a client wants to see the words that were found. */
@@ -42,11 +47,15 @@ final class FoundFields {
     /** The document whose key the reader has read last. */
     private int opened = NONE;
     private boolean openedExists;
+    /** The document whose use was counted last. */
+    private int used = NONE;
 
-    FoundFields(Index index, Matches matches, Supplier<ParsedQuery> query, JsonForm form, long nowMs) {
+    FoundFields(Index index, Matches matches, Supplier<ParsedQuery> query, JsonForm form, SlotCall call) {
         this.index = index;
         this.matches = matches;
-        this.nowMs = nowMs;
+        nowMs = call.nowMs();
+        touch = call.keyTouch();
+        evicts = call.settings().policy() != EvictionPolicy.NOEVICTION || call.keyspace().groups().active();
         this.query = query;
         this.form = index.definition().json() ? form : JsonForm.FIRST;
         reader = index.newReader();
@@ -65,6 +74,21 @@ final class FoundFields {
             openedExists = reader.open(index.key(document), nowMs);
         }
         return openedExists;
+    }
+
+    /** Counts a use of a document's key for eviction. */
+    void use(int document) {
+        if (document != used && exists(document)) {
+            used = document;
+            reader.touch(touch);
+        }
+    }
+
+    /** As {@link #use}, for a value that the index may have. Its key is looked up only if the node evicts keys. */
+    void useIndexed(int document) {
+        if (evicts) {
+            use(document);
+        }
     }
 
     /** Whether the name is that of a field in the schema or of a value that the query has computed. */

@@ -73,7 +73,7 @@ public final class HybridCommand {
     }
 
     private static FoundDocuments documents(SlotCall call, HybridSearches searches, Matches merged, JsonForm form) {
-        FoundFields fields = new FoundFields(searches.index(), merged, searches::text, form, call.nowMs());
+        FoundFields fields = new FoundFields(searches.index(), merged, searches::text, form, call);
         FoundDocuments documents = new FoundDocuments(searches.index(), fields, merged, true, false);
         documents.resume();
         return documents;

@@ -70,13 +70,30 @@ public final class MergedAggregations implements AutoCloseable {
                 cursors(definition.name()).requireRoom(nowMs);
             }
         }
+        // a shard of version 0.7.0 sends documents, which cannot be merged with the states of other shards
+        if (!DividedSteps.needStates(options.steps)
+                || !merge(options, definition, shards.within(PartialAggregation.STATES), reply, random, unixMs)) {
+            merge(options, definition, shards, reply, random, unixMs);
+        }
+    }
+
+    /** Returns false, and writes nothing, if only some of the shards have sent the states of reducers. */
+    private boolean merge(
+            AggregateOptions options, Definition definition, AllShards shards, ReplyWriter reply, RandomGenerator random,
+            LongSupplier unixMs) {
+        boolean[] uniform = {true};
         Paging.write(reply, definition.name(), options.steps, options.query.formOfShards(), shards, random, (parts, start) -> {
             List<Part> read = parts.stream().map(Part::of).toList();
-            DividedSteps steps = DividedSteps.of(options.steps, read.stream().anyMatch(part -> part.nearest != PartialSearch.NO_NEAREST));
-            Aggregation aggregation = start.of(
-                steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply(options.query.expands));
-            begin(aggregation, options, definition, reply, random, unixMs.getAsLong());
+            boolean states = read.getFirst().hasStates();
+            uniform[0] = read.stream().allMatch(part -> part.hasStates() == states);
+            if (uniform[0]) {
+                DividedSteps steps = DividedSteps.of(options.steps, read.stream().anyMatch(part -> part.nearest >= 0), states);
+                Aggregation aggregation = start.of(
+                    steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply(options.query.expands));
+                begin(aggregation, options, definition, reply, random, unixMs.getAsLong());
+            }
         });
+        return uniform[0];
     }
 
     private void begin(
@@ -190,6 +207,10 @@ public final class MergedAggregations implements AutoCloseable {
             return new Part(ValueFrames.names(items.get(0)), MergedAggregations.needed(items), ValueFrames.number(items.get(4)),
                     ValueFrames.number(items.getLast()), items.subList(ENTRIES - 1, items.size() - 1));
         }
+
+        boolean hasStates() {
+            return nearest == PartialAggregation.WITH_STATES;
+        }
     }
 
     /** Reads what the rows of a node have: the entries after the first one. */
@@ -219,7 +240,7 @@ public final class MergedAggregations implements AutoCloseable {
         }
         rows.sort(Comparator.comparingDouble(Placed::place));
         List<Merged> merged = rows.stream().map(Placed::row).toList();
-        if (most.nearest != PartialSearch.NO_NEAREST && merged.size() > most.nearest) {
+        if (most.nearest >= 0 && merged.size() > most.nearest) {
             merged = merged.subList(0, (int) most.nearest);
         }
         return new MergedDocuments(merged, most.computed, most.needed, definition, grouped, unread);

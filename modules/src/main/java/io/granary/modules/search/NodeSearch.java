@@ -42,8 +42,9 @@ public final class NodeSearch {
      * @param slots the slots whose documents count
      * @param statistics for scores: {@link ClusterStatistics#sum}, {@link ClusterStatistics#NONE}, or {@link #ASKED} to get those of this
      *     node
+     * @param scope see {@link AllShards#within}
      */
-    public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics) {
+    public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics, String scope) {
         indexes.read(all -> {
             if (call.request().is(0, "FT._LIST")) {
                 writeNames(call);
@@ -63,7 +64,7 @@ public final class NodeSearch {
             } else if (statistics.startsWith(ASKED)) {
                 ClusterStatistics.writeHighest(call, index, slots, statistics.substring(ASKED.length()));
             } else {
-                ClusterStatistics.with(statistics, index, () -> run(call, all, index, slots));
+                ClusterStatistics.with(statistics, index, () -> run(call, all, index, slots, scope));
             }
             requireShortReply(call);
             return true;
@@ -110,10 +111,10 @@ public final class NodeSearch {
         });
     }
 
-    private static void run(SlotCall call, Indexes all, Index index, SlotSet slots) {
+    private static void run(SlotCall call, Indexes all, Index index, SlotSet slots, String scope) {
         switch (SearchText.of(call.request(), 0)) {
             case "FT.SEARCH" -> PartialSearch.run(call, index, slots);
-            case "FT.AGGREGATE" -> PartialAggregation.run(call, index, slots);
+            case "FT.AGGREGATE" -> PartialAggregation.run(call, index, slots, scope.equals(PartialAggregation.STATES));
             case "FT.INFO" -> IndexFigures.of(index, index.within(slots).count(), all.scannedShare(index)).write(call.reply());
             case PageFields.COMMAND -> PageFields.write(call, index, slots);
             case "FT.TAGVALS" -> IndexCommands.tagValues(call, index, index.within(slots));

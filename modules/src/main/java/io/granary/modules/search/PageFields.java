@@ -70,7 +70,7 @@ final class PageFields {
         DocumentSet none = new DocumentSet(0);
         FoundFields fields = new FoundFields(index, new Matches(none, new Scores(none), null, Map.of()), () -> {
             throw ValueFrames.malformed();
-        }, form, call.nowMs());
+        }, form, call);
         ReplyWriter reply = call.reply();
         long mark = reply.buffer().mark();
         int rows = 0;
@@ -78,6 +78,7 @@ final class PageFields {
             int document = index.document(key);
             if (document >= 0 && within.contains(document) && fields.exists(document)) {
                 NodeSearch.requireShortReply(call);
+                fields.use(document);
                 reply.array((long) BEFORE_VALUES + sources.size());
                 reply.bulk(key);
                 ValueFrames.write(reply, all ? fields.all(document) : Map.of());

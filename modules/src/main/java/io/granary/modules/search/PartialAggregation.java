@@ -27,32 +27,39 @@ final class PartialAggregation {
 
     static final Progress NOTHING_KEPT = new Progress() {};
 
+    /** The scope that asks for the states of reducers whose documents version 0.7.0 sends: see {@link DividedSteps}. */
+    static final String STATES = "states";
+
+    /** Stands in place of the number of nearest documents if the rows have such states. */
+    static final int WITH_STATES = -2;
+
     private PartialAggregation() {}
 
     /** Runs the steps of {@link DividedSteps#atNodes} for the documents of some slots. */
-    static void run(SlotCall call, Index index, SlotSet slots) {
+    static void run(SlotCall call, Index index, SlotSet slots, boolean sendsStates) {
         AggregateOptions options = AggregateOptions.parse(Words.of(call.request(), 3));
         SearchCommand search = new SearchCommand(call, index, options.query, slots);
         ParsedQuery query = search.parse();
         Matches matches = search.find(query, options.addsScores, null);
-        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call.nowMs());
+        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call);
         Nearest nearest = query.nearest();
         boolean byDistance = nearest != null;
         FoundDocuments documents = new FoundDocuments(index, fields, matches, byDistance, options.addsScores);
         List<Step> all = options.keysOnly ? LateFields.of(options.steps).early() : options.steps;
-        DividedSteps steps = DividedSteps.of(all, byDistance);
+        DividedSteps steps = DividedSteps.of(all, byDistance, sendsStates);
         ReplyWriter reply = call.reply();
         HeapShare share = call.keyspace().heapShare();
         Runnable pause = () -> call.pause(NOTHING_KEPT);
         long[] count = new long[1];
         if (steps.grouped()) {
             List<String> names = NodeRows.names((Step.GroupBy) steps.atNodes().getLast());
+            List<String> sent = sendsStates ? names.subList(0, names.size() - 1) : names;
             long mark = reply.buffer().mark();
-            head(reply, names, new NeededFields(names, List.of(), false), PartialSearch.NO_NEAREST);
+            head(reply, sent, new NeededFields(sent, List.of(), false), sendsStates ? WITH_STATES : PartialSearch.NO_NEAREST);
             NodeRows.read(steps.atNodes(), documents, share, call.random(), pause, (_, values) -> {
-                reply.array(values.size() + 1L);
-                ValueFrames.write(reply, Value.of(0));
-                values.forEach(value -> ValueFrames.write(reply, value));
+                reply.array(sent.size() + 1L);
+                ValueFrames.write(reply, sendsStates ? values.getLast() : Value.of(0));
+                values.subList(0, sent.size()).forEach(value -> ValueFrames.write(reply, value));
                 count[0]++;
             });
             reply.integer(0);

@@ -140,7 +140,7 @@ public final class SearchCommand {
 
     /** @param resumed whether other clients were served since the query began */
     private void reply(Matches matches, boolean resumed) {
-        FoundFields found = new FoundFields(index, matches, this::parse, form(), call.nowMs());
+        FoundFields found = new FoundFields(index, matches, this::parse, form(), call);
         Ordering ordering = new Ordering(index, options, matches, found, call.keyspace().heapShare());
         if (resumed) {
             ordering.resume();

@@ -61,8 +61,10 @@ final class SearchReply extends RowsReply<Ranked> {
         }
     }
 
+    /** Each row of a reply begins with its key, which counts as a use. */
     @Override
     String key(Ranked row) {
+        found.use(row.document());
         return index.key(row.document());
     }
 

@@ -9,13 +9,18 @@ import io.granary.modules.timeseries.storage.Rule;
 import io.granary.modules.timeseries.storage.Sample;
 import io.granary.modules.timeseries.storage.Series;
 import io.granary.modules.timeseries.storage.SeriesEditor;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.tree.ByteTree;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -24,9 +29,15 @@ import org.jspecify.annotations.Nullable;
 /** Keeps the destinations of a source series up to date after a change of its samples, for one call. */
 final class Compactions {
 
+    private static final CommandException UNCORRECTABLE = SeriesArguments.error(
+            "the sample would falsify the aggregate of a compaction bucket whose older samples have expired");
+
     private final SlotCall call;
     private final SeriesEditor source;
     private final Links links;
+
+    /** What replaces the recomputation of a bucket, by the key of the rule's destination. */
+    private final Map<String, Consumer<SeriesEditor>> corrections = new HashMap<>();
 
     Compactions(SlotCall call, SeriesEditor source) {
         this.call = call;
@@ -61,16 +72,33 @@ final class Compactions {
 
         Links linksOf(String key);
 
-        /** Does not remove expired keys. */
-        static Peers toRead(SlotStore store, ByteTree tree, LongPredicate hasExpired) {
+        /**
+         * Does not remove expired keys.
+         *
+         * @param use gets the record of each series that is read
+         */
+        static Peers toRead(SlotStore store, ByteTree tree, LongPredicate hasExpired, LongConsumer use) {
             return key -> {
                 long record = store.find(SeriesArguments.bytes(key));
-                return isSeries(store, record) && !hasExpired.test(record) ? Series.of(store, record, tree).links() : Links.NONE;
+                if (!isSeries(store, record) || hasExpired.test(record)) {
+                    return Links.NONE;
+                }
+                use.accept(record);
+                return Series.of(store, record, tree).links();
             };
         }
 
         static Peers toRead(SlotCall call) {
-            return toRead(call.store(), call.trees().bytes(), record -> call.hasExpired(call.store(), record));
+            return toRead(call, record -> call.keyTouch().read(call.store(), record, call.nowMs()));
+        }
+
+        /** Sets no access clock. */
+        static Peers toInspect(SlotCall call) {
+            return toRead(call, _ -> { });
+        }
+
+        private static Peers toRead(SlotCall call, LongConsumer use) {
+            return toRead(call.store(), call.trees().bytes(), record -> call.hasExpired(call.store(), record), use);
         }
 
         static Peers toWrite(SlotCall call) {
@@ -113,8 +141,8 @@ final class Compactions {
     }
 
     /**
-     * Replicates a series and its peers as they are, because a change has run out of memory after some of its steps. The request itself
-     * would run to its end on a replica.
+     * Replicates a series and its peers as they are, because the request would have another result on a replica. For example, a change
+     * may have run out of memory after some of its steps.
      */
     static void repeatWhole(SlotCall call, SeriesEditor series) {
         if (call.recording() && series.hasLinks()) {
@@ -123,6 +151,12 @@ final class Compactions {
             peers(series.links()).mapToLong(peer -> store.find(SeriesArguments.bytes(peer))).filter(record -> isSeries(store, record))
                     .forEach(record -> TimeSeriesKind.repeat(call.effects(), store, record));
         }
+    }
+
+    /** About the bytes that {@link #repeatWhole} replicates. */
+    static long wholeBytes(SlotStore store, SeriesEditor series) {
+        return store.memoryUsage(series.record()) + peers(series.links()).mapToLong(peer -> store.find(SeriesArguments.bytes(peer)))
+                .filter(record -> isSeries(store, record)).map(store::memoryUsage).sum();
     }
 
     // -- changes of the source
@@ -134,12 +168,24 @@ final class Compactions {
             if (rule.openBucket() == Rule.NO_BUCKET) {
                 rule.accumulator().begin(Buckets.first(start), rule.buckets().end(start));
                 rule.openBucket(Buckets.first(start));
-            } else if (start > rule.openBucket() && !withDestination(rule, destination -> close(rule, destination, timestamp, value))) {
+            }
+            if (start <= rule.openBucket()) {
+                touchDestination(rule);
+            } else if (!withDestination(rule, destination -> close(rule, destination, timestamp, value))) {
                 return false;
             }
             rule.accumulator().add(timestamp, value);
             return true;
         });
+    }
+
+    /** A sample in the open bucket is a use of the destination, which could otherwise be evicted before the bucket closes. */
+    private void touchDestination(Rule rule) {
+        MemorySegment key = call.scratchCopy(SeriesArguments.bytes(rule.destination()));
+        long record = call.store().find(key, 0, rule.destination().length());
+        if (isSeries(call.store(), record)) {
+            call.touchWritten(record);
+        }
     }
 
     private void close(Rule rule, SeriesEditor destination, long timestamp, double value) {
@@ -152,16 +198,81 @@ final class Compactions {
         rule.openBucket(start);
     }
 
+    /**
+     * Prepares {@link #updated} before the source changes. Returns whether an aggregate includes expired samples, and so will be corrected.
+     *
+     * @throws CommandException if this is impossible, unless the primary has accepted the sample
+     */
+    boolean prepareUpdate(long timestamp, double value, DuplicatePolicy policy) {
+        Sample old = SampleCursor.at(source, timestamp);
+        if (old != null && policy.refuses(old.value(), value)) {
+            return false;
+        }
+        Sample added = new Sample(timestamp, old == null ? value : policy.merge(old.value(), value));
+        for (Rule rule : links.rules()) {
+            withDestination(rule, destination -> {
+                StoredAggregate aggregate = new StoredAggregate(rule, source, destination, timestamp);
+                if (aggregate.includesExpired()) {
+                    prepareCorrection(rule, aggregate, old, added);
+                }
+            });
+        }
+        return !corrections.isEmpty();
+    }
+
+    private void prepareCorrection(Rule rule, StoredAggregate aggregate, @Nullable Sample old, Sample added) {
+        if (aggregate.ignores(old, added)) {
+            corrections.put(rule.destination(), _ -> { });
+            return;
+        }
+        Accumulator corrected = aggregate.corrected(old, added);
+        if (corrected != null) {
+            long first = Buckets.first(rule.buckets().startOf(added.timestamp()));
+            corrections.put(rule.destination(),
+                    aggregate.isOpen() ? _ -> rule.accumulator(corrected) : destination -> replace(destination, first, corrected));
+        } else if (!call.settings().streamed()) {
+            throw UNCORRECTABLE;
+        }
+    }
+
+    private void replace(SeriesEditor destination, long timestamp, Accumulator aggregate) {
+        if (!put(destination, timestamp, aggregate)) {
+            destination.delete(timestamp, timestamp);
+        }
+        changed(call, destination, null);
+    }
+
     /** The source has got a late sample, or a new value for a timestamp. */
     void updated(long timestamp) {
         keepRules(rule -> withDestination(rule, destination -> {
             long start = rule.buckets().startOf(timestamp);
-            if (rule.buckets().contains(start, source.lastTimestamp())) {
+            Consumer<SeriesEditor> correction = corrections.get(rule.destination());
+            if (correction != null) {
+                correction.accept(destination);
+            } else if (rule.buckets().contains(start, source.lastTimestamp())) {
                 open(rule, start);
             } else if (recompute(rule, start, destination)) {
                 changed(call, destination, null);
             }
         }));
+    }
+
+    /** Whether a deletion would recompute an aggregate that includes expired samples. */
+    boolean wouldFalsify(long from, long to) {
+        SampleCursor kept = new SampleCursor(source, 0, from - 1, true);
+        if (links.rules().isEmpty() || from > to || !kept.next()) {
+            return false;
+        }
+        // the bucket of the previous sample loses samples, or is opened again
+        long previous = kept.timestamp();
+        for (Rule rule : links.rules()) {
+            SeriesEditor destination = destinationOf(rule);
+            boolean recomputed = to >= source.lastTimestamp() || rule.buckets().contains(rule.buckets().startOf(previous), from);
+            if (destination != null && recomputed && new StoredAggregate(rule, source, destination, previous).includesExpired()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The source has lost the samples between two timestamps. */
@@ -197,18 +308,18 @@ final class Compactions {
     }
 
     private void open(Rule rule, long start) {
-        accumulate(rule.buckets(), start, rule.accumulator());
+        accumulate(source, rule.buckets(), start, rule.accumulator());
         rule.openBucket(Buckets.first(start));
     }
 
     /** Writes the aggregate of a closed bucket. Returns false if there is none. */
     private boolean recompute(Rule rule, long start, SeriesEditor destination) {
         Accumulator accumulator = new Accumulator(rule.accumulator().aggregator(), false);
-        accumulate(rule.buckets(), start, accumulator);
+        accumulate(source, rule.buckets(), start, accumulator);
         return put(destination, Buckets.first(start), accumulator);
     }
 
-    private void accumulate(Buckets buckets, long start, Accumulator into) {
+    static void accumulate(Series source, Buckets buckets, long start, Accumulator into) {
         long first = Buckets.first(start);
         long last = buckets.last(start);
         boolean weighted = into.aggregator() == Aggregator.TWA;
@@ -232,12 +343,16 @@ final class Compactions {
 
     /** Returns false if the rule has no destination any more. */
     private boolean withDestination(Rule rule, Consumer<SeriesEditor> change) {
-        SeriesEditor destination = edit(call, rule.destination());
-        if (destination == null || !isDestination(destination.links(), links)) {
-            return false;
+        SeriesEditor destination = destinationOf(rule);
+        if (destination != null) {
+            change.accept(destination);
         }
-        change.accept(destination);
-        return true;
+        return destination != null;
+    }
+
+    private @Nullable SeriesEditor destinationOf(Rule rule) {
+        SeriesEditor destination = edit(call, rule.destination());
+        return destination != null && isDestination(destination.links(), links) ? destination : null;
     }
 
     /** Updates each rule, and stores those for which the update returns true. */

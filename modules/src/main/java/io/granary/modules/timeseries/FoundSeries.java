@@ -17,16 +17,26 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * first piece    1 | key | labels | rows
  * further piece  0 | rows
+ * deferred       2 | key | labels | estimated number of rows, which a later {@link SeriesScope} asks for
+ * run            3 | number of results | results of one piece each: see {@link ResultRuns}
  * rows           their number | columns | for each column: its length, and a {@link Gorilla} stream that begins after a sample of zeros
  * </pre>
  */
 final class FoundSeries implements Rows {
+
+    static final int FURTHER = 0;
+    static final int FIRST = 1;
+    static final int DEFERRED = 2;
+    static final int RUN = 3;
 
     /** A piece ends with the row that reaches this size. */
     private static final long PIECE_BITS = 16 * 1024 * Byte.SIZE;
 
     final String key;
     final List<Label> labels;
+
+    /** The estimated number of rows that the result leaves out; 0 if it has all rows. */
+    final long deferredRows;
 
     private final Iterator<byte[]> pieces;
     private Gorilla[] columns = {};
@@ -37,18 +47,23 @@ final class FoundSeries implements Rows {
         FieldReader in = afterFlag(pieces.next());
         key = in.text();
         labels = Label.read(in);
-        readRows(in);
+        if (result.getFirst()[0] == DEFERRED) {
+            deferredRows = in.number();
+        } else {
+            deferredRows = 0;
+            readRows(in);
+        }
     }
 
     static boolean isFirst(byte[] piece) {
-        return piece[0] == 1;
+        return piece[0] != FURTHER;
     }
 
     static String keyOf(List<byte[]> result) {
         return afterFlag(result.getFirst()).text();
     }
 
-    private static FieldReader afterFlag(byte[] piece) {
+    static FieldReader afterFlag(byte[] piece) {
         FieldReader in = new FieldReader(piece);
         in.number();
         return in;
@@ -62,10 +77,10 @@ final class FoundSeries implements Rows {
 
     /** Encodes at most {@code count} rows. */
     static void encode(String key, List<Label> labels, @Nullable Rows rows, long count, Consumer<byte[]> pieces) {
-        FieldWriter out = new FieldWriter().number(1).text(key);
+        FieldWriter out = new FieldWriter().number(FIRST).text(key);
         Label.write(labels, out);
         long left = count;
-        for (long bits = PIECE_BITS; bits >= PIECE_BITS; out = new FieldWriter().number(0)) {
+        for (long bits = PIECE_BITS; bits >= PIECE_BITS; out = new FieldWriter().number(FURTHER)) {
             Gorilla[] columns = new Gorilla[rows == null ? 0 : rows.columns()];
             Arrays.setAll(columns, _ -> new Gorilla(new long[0], 0, 0, 0));
             long written = 0;
@@ -84,6 +99,13 @@ final class FoundSeries implements Rows {
             }
             pieces.accept(out.toBytes());
         }
+    }
+
+    /** Encodes a result without its rows, whose estimated number is positive. */
+    static byte[] defer(String key, List<Label> labels, long rows) {
+        FieldWriter out = new FieldWriter().number(DEFERRED).text(key);
+        Label.write(labels, out);
+        return out.number(rows).toBytes();
     }
 
     /** Before the first row is read. */

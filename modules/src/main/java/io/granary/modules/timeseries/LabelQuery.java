@@ -12,14 +12,17 @@ import io.granary.modules.timeseries.storage.Label;
 import io.granary.modules.timeseries.storage.Series;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.KeyTouch;
 import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Reach;
 import io.granary.slots.command.RowMemory;
+import io.granary.slots.keyspace.KeyTerms;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.function.Consumer;
@@ -40,7 +43,13 @@ public final class LabelQuery {
     private static final String OF_MATCHES = "O(N) where N is the number of series that match the most selective expression.";
     private static final String OF_RANGES = "That of TS.MGET, and that of TS.RANGE for each matching series.";
 
+    /** About the heap for a text of TS.QUERYLABELS beside its bytes. */
+    static final int LISTED_BYTES = 96;
+
     private static final int SELECTED_MAX = 50;
+
+    /** A brief query has at most so many candidates. */
+    private static final int BRIEF_SERIES_MAX = 32;
 
     /** These end the list of SELECTED_LABELS. */
     private static final List<String> KEYWORDS = List.of("WITHLABELS", "AGGREGATION", "LIMIT", "GROUPBY", "REDUCE", "FILTER",
@@ -50,7 +59,33 @@ public final class LabelQuery {
     public enum Kind { MGET, MRANGE, MREVRANGE, QUERYINDEX, QUERYLABELS }
 
     /** {@code GROUPBY label REDUCE reducer}. */
-    record Grouping(String label, Aggregator reducer) {}
+    record Grouping(String label, Aggregator reducer) {
+
+        /** The label that determines the group of a series; empty if the series is in no group. */
+        List<Label> select(List<Label> labels) {
+            return labels.stream().filter(each -> each.name().equals(label)).limit(1).toList();
+        }
+    }
+
+    /**
+     * The client of a search.
+     *
+     * @param readable the keys that the client may read; other series have no effect
+     */
+    public record Client(int database, long nowMs, NameFilter readable, KeyTouch touch) {}
+
+    /**
+     * Searches that together cover all slots.
+     *
+     * @param shards their number
+     * @param search returns their pieces, and takes the heap for them. Those of each search must keep their order
+     */
+    public record Searches(int shards, Function<SeriesScope, List<byte[]>> search) {
+
+        List<byte[]> run(SeriesScope scope) {
+            return search.apply(scope);
+        }
+    }
 
     final Kind kind;
     final LabelFilter filter;
@@ -107,26 +142,39 @@ public final class LabelQuery {
         repeatsLabels = true;
     }
 
-    /**
-     * Passes on the pieces of a result for each matching series of some slots. It locks each slot only for one block of samples at a time.
-     *
-     * @param readable the keys that the client may read; other series have no effect
-     * @param step runs between such steps, and may throw to end the search
-     */
-    public void search(
-            Keyspace keyspace, int database, SlotSet slots, long nowMs, NameFilter readable, Runnable step, Consumer<byte[]> results) {
-        try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
-            new SeriesSearch(this, keyspace, database, nowMs, readable, step, memory, results).run(slots);
-        }
+    /** Whether the search reads only a few series, and at most one sample of each. */
+    public boolean isBrief(KeyTerms index) {
+        return range == null && index.isComplete() && IntStream.of(filter.terms(index)).mapToLong(index::count).sum() <= BRIEF_SERIES_MAX;
     }
 
     /**
-     * Writes the reply from the pieces of searches that together cover all slots. Those of each search must keep their order.
+     * Passes on the pieces of a result for each matching series of some slots. It locks each slot only for one block of samples at a time.
+     *
+     * @param step runs between such steps, and may throw to end the search
+     */
+    public void search(Keyspace keyspace, SlotSet slots, SeriesScope scope, Client client, Runnable step, Consumer<byte[]> results) {
+        try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
+            ResultRuns runs = new ResultRuns(results);
+            new SeriesSearch(this, keyspace, scope, client, step, memory, scope.packs() ? runs : results).run(slots);
+            runs.flush();
+        }
+    }
+
+    /** The slots that a search has to cover. */
+    public static SlotSet slots(Keyspace keyspace, int database, SeriesScope scope) {
+        if (!keyspace.numbers().areDistributed(database)) {
+            return SlotSet.of(keyspace.numbers().homeSlot(database));
+        }
+        return scope.keys().isEmpty() ? SlotSet.ALL : SlotSet.of(scope.keys().stream().map(SeriesArguments::bytes).mapToInt(Slot::of));
+    }
+
+    /**
+     * Runs the searches, and writes the reply.
      *
      * @param readable the keys that the client may read; a node of version 0.7.0 also sends the others
      */
-    public void reply(ReplyWriter reply, List<byte[]> results, NameFilter readable, RowMemory memory) {
-        new LabelReply(this, reply).write(results, readable, memory);
+    public void reply(ReplyWriter reply, Searches searches, NameFilter readable, RowMemory memory) {
+        new LabelReply(this, reply, memory).write(searches, readable);
     }
 
     private LabelFilter parseGet(Request request) {
@@ -217,8 +265,17 @@ public final class LabelQuery {
         return LabelFilter.parse(request, at + 1, request.count());
     }
 
-    boolean needsLabels() {
-        return withLabels || !selectedLabels.isEmpty() || grouping != null || kind == Kind.QUERYLABELS;
+    /** The labels of a series that the reply needs. */
+    List<Label> needed(List<Label> labels) {
+        if (grouping != null) {
+            return grouping.select(labels);
+        }
+        return withLabels || !selectedLabels.isEmpty() || kind == Kind.QUERYLABELS ? labels : List.of();
+    }
+
+    /** Whether the reply has samples. Other queries only list names, as KEYS does, which is no use of a series. */
+    boolean readsSamples() {
+        return range != null || kind == Kind.MGET;
     }
 
     /** What a series contributes to the reply of TS.QUERYLABELS. */

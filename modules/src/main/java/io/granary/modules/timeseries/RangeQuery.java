@@ -10,6 +10,7 @@ import io.granary.modules.timeseries.storage.Aggregator;
 import io.granary.modules.timeseries.storage.Buckets;
 import io.granary.modules.timeseries.storage.Sample;
 import io.granary.modules.timeseries.storage.SampleSource;
+import io.granary.modules.timeseries.storage.Series;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
@@ -176,6 +177,17 @@ final class RangeQuery {
         emptyBucketsLeft += EMPTY_BUCKETS_OF_SERIES;
         SampleCursor samples = new SampleCursor(source, from, to, reverse, filter, openBucket);
         return aggregators.isEmpty() ? samples : new AggregatedRows(this, aggregators.get(list), source, samples);
+    }
+
+    /** About the number of rows of a series. */
+    int estimateRows(Series series) {
+        long rows = series.estimateSamples(from, to);
+        if (!aggregators.isEmpty()) {
+            long span = Math.max(0, Math.min(to, series.lastTimestamp()) - Math.max(from, series.storedFrom()));
+            long spanned = Math.min(span / buckets.duration(), Integer.MAX_VALUE) + 1;
+            rows = reportsEmpty ? spanned : Math.min(rows, spanned);
+        }
+        return Math.clamp(Math.min(rows, count), 0, Integer.MAX_VALUE);
     }
 
     void countEmptyBucket() {

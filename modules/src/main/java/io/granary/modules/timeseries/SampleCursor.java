@@ -38,6 +38,12 @@ final class SampleCursor implements Rows {
         position = reverse ? this.to : this.from;
     }
 
+    /** The sample with a timestamp, or null. */
+    static @Nullable Sample at(SampleSource source, long timestamp) {
+        SampleCursor samples = new SampleCursor(source, timestamp, timestamp, false);
+        return samples.next() ? new Sample(timestamp, samples.value()) : null;
+    }
+
     @Override
     public boolean next() {
         while (left > 0 || readBlock()) {

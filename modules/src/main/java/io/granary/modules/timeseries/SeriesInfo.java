@@ -41,7 +41,7 @@ final class SeriesInfo {
         boolean debug = call.argc() == 3 && call.is(2, "DEBUG");
         SeriesInfo info = new SeriesInfo(call.reply(), series);
         call.reply().map(debug ? FIELDS + 2 : FIELDS);
-        Links links = Compactions.Peers.toRead(call).active(series.links());
+        Links links = Compactions.Peers.toInspect(call).active(series.links());
         info.write(call.store().memoryUsage(call.find(call.store(), 1)), links.isEmpty() ? links : readable(links, call.readableKeys()));
         if (debug) {
             info.field("keySelfName").bulk(call.request().bytes(), call.request().offset(1), call.request().length(1));

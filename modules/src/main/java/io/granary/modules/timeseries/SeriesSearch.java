@@ -7,7 +7,6 @@ import io.granary.modules.timeseries.storage.Series;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
-import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.ValueCheck;
@@ -16,13 +15,17 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.tree.ByteTree;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,13 +35,12 @@ import org.jspecify.annotations.Nullable;
 final class SeriesSearch {
 
     private static final int CANDIDATES_AT_ONCE = 256;
-    private static final int TEXT_OVERHEAD_BYTES = 96;
 
     private final LabelQuery query;
     private final Keyspace keyspace;
+    private final SeriesScope scope;
+    private final LabelQuery.Client client;
     private final int database;
-    private final long nowMs;
-    private final NameFilter readable;
     private final Runnable step;
     private final RowMemory memory;
     private final Consumer<byte[]> results;
@@ -47,26 +49,34 @@ final class SeriesSearch {
     /** What earlier results have contributed to TS.QUERYLABELS. */
     private final Set<String> listed = new HashSet<>();
 
-    /** @param sample the one of TS.MGET, or the open bucket for a range */
-    private record Match(String key, List<Label> labels, @Nullable Sample sample) {}
+    /** The estimated number of rows in the earlier results. */
+    private long sentRows;
+
+    /**
+     * @param sample the one of TS.MGET, or the open bucket for a range
+     * @param rows their estimated number, if the scope limits them
+     */
+    private record Match(String key, List<Label> labels, @Nullable Sample sample, int rows) {}
 
     SeriesSearch(
-            LabelQuery query, Keyspace keyspace, int database, long nowMs, NameFilter readable, Runnable step, RowMemory memory,
+            LabelQuery query, Keyspace keyspace, SeriesScope scope, LabelQuery.Client client, Runnable step, RowMemory memory,
             Consumer<byte[]> results) {
         this.query = query;
         this.keyspace = keyspace;
-        this.database = database;
-        this.nowMs = nowMs;
-        this.readable = readable;
+        this.scope = scope;
+        this.client = client;
         this.step = step;
         this.memory = memory;
         this.results = results;
+        database = client.database();
         tree = keyspace.newTrees().bytes();
     }
 
     void run(SlotSet slots) {
         KeyTerms index = keyspace.terms(database);
-        if (index.isComplete()) {
+        if (!scope.keys().isEmpty()) {
+            visit(scope.keys().stream().map(this::locate).toList(), slots);
+        } else if (index.isComplete()) {
             for (int term : query.filter.terms(index)) {
                 List<KeyTerms.Key> keys = index.find(term, null, CANDIDATES_AT_ONCE);
                 while (!keys.isEmpty()) {
@@ -79,6 +89,13 @@ final class SeriesSearch {
         }
         if (keyspace.terms(database) != index) {
             throw new CommandException("TRYAGAIN the database was replaced during the query");
+        }
+    }
+
+    private KeyTerms.Key locate(String name) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocateFrom(Layouts.BYTE, SeriesArguments.bytes(name));
+            return new KeyTerms.Key(keyspace.numbers().slotOf(database, key, 0, name.length()), keyspace.hash(key, 0, name.length()));
         }
     }
 
@@ -96,10 +113,18 @@ final class SeriesSearch {
         for (KeyTerms.Key key : keys) {
             Match match = slots.contains(key.slot()) ? read(key, this::match) : null;
             if (match != null && (query.kind != LabelQuery.Kind.QUERYLABELS || addsText(match))) {
-                long count = query.range == null ? 1 : query.range.count();
-                List<Label> labels = query.needsLabels() ? match.labels : List.of();
-                FoundSeries.encode(match.key, labels, rows(key, match), count, results);
+                send(key, match);
             }
+        }
+    }
+
+    private void send(KeyTerms.Key key, Match match) {
+        List<Label> labels = query.needed(match.labels);
+        if (match.rows > 0 && match.rows > scope.rowsMax() - sentRows && match.key.length() <= SeriesScope.KEY_BYTES_MAX) {
+            results.accept(FoundSeries.defer(match.key, labels, match.rows));
+        } else {
+            sentRows += match.rows;
+            FoundSeries.encode(match.key, labels, rows(key, match), query.range == null ? 1 : query.range.count(), results);
         }
     }
 
@@ -109,7 +134,7 @@ final class SeriesSearch {
             if (query.repeatsLabels) {
                 return true;
             } else if (listed.add(text)) {
-                memory.take((long) TEXT_OVERHEAD_BYTES + text.length());
+                memory.take((long) LabelQuery.LISTED_BYTES + text.length());
                 adds = true;
             }
         }
@@ -119,15 +144,20 @@ final class SeriesSearch {
     private @Nullable Match match(SlotStore store, long record) {
         Series series = Series.of(store, record, tree);
         List<Label> labels = series.isComplete() ? series.labels() : List.of();
-        if (!query.filter.matches(labels)) {
+        if (!query.filter.matches(labels) || (query.grouping != null && query.grouping.select(labels).isEmpty())) {
             return null;
         }
-        Sample sample = query.latest ? Compactions.Peers.toRead(store, tree, peer -> hasExpired(store, peer)).latest(series) : null;
+        // the first search of a query has counted the use of a deferred series
+        boolean counts = query.readsSamples() && scope.keys().isEmpty();
+        LongConsumer use = counts ? used -> client.touch().read(store, used, client.nowMs()) : _ -> { };
+        use.accept(record);
+        Sample sample = query.latest ? Compactions.Peers.toRead(store, tree, peer -> hasExpired(store, peer), use).latest(series) : null;
         if (sample == null && query.kind == LabelQuery.Kind.MGET && !series.isEmpty()) {
             sample = new Sample(series.lastTimestamp(), series.lastValue());
         }
         HeapRoom.require(store.keyLength(record));
-        return new Match(SeriesArguments.key(store, record), labels, sample);
+        int rows = query.range == null || scope.rowsMax() == Long.MAX_VALUE ? 0 : query.range.estimateRows(series);
+        return new Match(SeriesArguments.key(store, record), labels, sample, rows);
     }
 
     private @Nullable Rows rows(KeyTerms.Key key, Match match) {
@@ -155,7 +185,7 @@ final class SeriesSearch {
             SlotStore store = keyspace.store(database, key.slot());
             long record = store.findByHash(key.hash());
             if (record == SlotStore.NONE || store.type(record) != ValueType.TIME_SERIES.code || hasExpired(store, record)
-                    || !readable.matches(store.memory(), store.keyOffset(record), store.keyLength(record))) {
+                    || !client.readable().matches(store.memory(), store.keyOffset(record), store.keyLength(record))) {
                 return null;
             }
             if (!Compactions.isSeries(store, record)) {
@@ -168,6 +198,6 @@ final class SeriesSearch {
     }
 
     private boolean hasExpired(SlotStore store, long record) {
-        return store.expiry(record) != SlotCall.NO_EXPIRY && store.expiry(record) < nowMs;
+        return store.expiry(record) != SlotCall.NO_EXPIRY && store.expiry(record) < client.nowMs();
     }
 }

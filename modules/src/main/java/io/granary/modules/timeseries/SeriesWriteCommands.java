@@ -23,6 +23,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
@@ -30,7 +31,6 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** The commands that create time series and change their samples. */
 public final class SeriesWriteCommands {
@@ -52,6 +52,7 @@ public final class SeriesWriteCommands {
                             + SeriesDefinition.LABELS, SeriesWriteCommands::alter)
                     .doc("1.0.0", "O(N) where N is the number of labels.", "Changes the options or the labels of a time series.")
                     .flags(WRITE, DENYOOM)
+                    .addsNoDataIf(request -> find(request, "LABELS", 2) == ABSENT)
                     .keys(RW, UPDATE)
                     .since(FeatureLevel.V0_7_0),
 
@@ -97,6 +98,20 @@ public final class SeriesWriteCommands {
     private static final CommandException DUPLICATE = error("Error at upsert, update is not supported when DUPLICATE_POLICY is set to "
             + "BLOCK mode, or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM");
     private static final CommandException BAD_INCREMENT = error("invalid increase/decrease value");
+    private static final CommandException BEYOND_RETENTION = error(
+            "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible");
+
+    /**
+     * Ends a replicated request whose sample has corrected an aggregate. Without it, a replica recomputes the bucket, as Redis and version
+     * 0.7.0 have done.
+     */
+    private static final String CORRECTS = "_CORRECTS";
+
+    /** A replica of version 0.7.0 cannot correct an aggregate, and gets the series and its destinations whole, up to this size. */
+    private static final long WHOLE_BYTES_MAX = 1 << 18;
+
+    /** What remains to be replicated of a sample. */
+    private enum Effect { NONE, SAMPLE, CORRECTION }
 
     private SeriesWriteCommands() {}
 
@@ -175,12 +190,34 @@ public final class SeriesWriteCommands {
         return call.is(key + 1, "*") || series.options().policy() == DuplicatePolicy.NONE;
     }
 
-    private static void repeatSample(SlotCall call, int key, long timestamp, DuplicatePolicy policy) {
-        call.rewrite(6).arg("TS.ADD").arg(call.request(), key).arg(timestamp).arg(call.request(), key + 2)
-                .arg("ON_DUPLICATE").arg(policy.name()).slot(call.store().slot());
+    private static void repeatSample(SlotCall call, int key, long timestamp, DuplicatePolicy policy, Effect effect) {
+        end(rewrite(call, 6, effect).arg("TS.ADD").arg(call.request(), key).arg(timestamp).arg(call.request(), key + 2)
+                .arg("ON_DUPLICATE").arg(policy.name()), effect).slot(call.store().slot());
+    }
+
+    private static Effects rewrite(SlotCall call, int argc, Effect effect) {
+        return call.rewrite(effect == Effect.CORRECTION ? argc + 1 : argc);
+    }
+
+    private static Effects end(Effects request, Effect effect) {
+        return effect == Effect.CORRECTION ? request.arg(CORRECTS) : request;
+    }
+
+    /** As in Redis, a sample that is ignored, or that TS.ADD or TS.MADD refuses, also has an event. */
+    private static void notifyUnchanged(SlotCall call, int key, String event) {
+        call.store().happened(call.request().bytes(), call.request().offset(key), call.request().length(key), event);
     }
 
     private static void add(SlotCall call) {
+        try {
+            addOne(call);
+        } catch (CommandException refused) {
+            notifyUnchanged(call, 1, "ts.add");
+            throw refused;
+        }
+    }
+
+    private static void addOne(SlotCall call) {
         double value = SeriesArguments.value(call.request(), 3);
         long timestamp = timestamp(call, 2);
         long record = call.lookupWrite(1);
@@ -188,8 +225,9 @@ public final class SeriesWriteCommands {
         SeriesEditor series = created ? createForSample(call) : existing(call, record);
         DuplicatePolicy override = created ? null : SeriesArguments.policy(call.request(), "ON_DUPLICATE", 4);
         DuplicatePolicy policy = override == null ? policy(call, series) : override;
-        if (put(call, 1, series, timestamp, value, policy, "ts.add") && call.recording() && (created || dependsOnNode(call, 1, series))) {
-            repeatSample(call, 1, timestamp, policy);
+        Effect effect = put(call, 1, series, timestamp, value, policy, "ts.add");
+        if (effect != Effect.NONE && call.recording() && (effect == Effect.CORRECTION || created || dependsOnNode(call, 1, series))) {
+            repeatSample(call, 1, timestamp, policy, effect);
         }
     }
 
@@ -210,11 +248,13 @@ public final class SeriesWriteCommands {
                     verbatim = endVerbatim(call, key, verbatim);
                 }
                 DuplicatePolicy policy = policy(call, series);
-                if (put(call, key, series, timestamp, value, policy, "ts.add") && !verbatim && call.recording()) {
-                    repeatSample(call, key, timestamp, policy);
+                Effect effect = put(call, key, series, timestamp, value, policy, "ts.add");
+                if (effect != Effect.NONE && !verbatim && call.recording()) {
+                    repeatSample(call, key, timestamp, policy, effect);
                 }
             } catch (CommandException refused) {
                 verbatim = endVerbatim(call, key, verbatim);
+                notifyUnchanged(call, key, "ts.add");
                 call.reply().error(refused.text());
             } catch (MemoryExhaustedException full) {
                 endVerbatim(call, key, verbatim);
@@ -249,31 +289,51 @@ public final class SeriesWriteCommands {
             throw error("cannot increment/decrement NaN value");
         }
         double value = up ? series.lastValue() + step : series.lastValue() - step;
-        if (put(call, 1, series, timestamp, value, DuplicatePolicy.LAST, up ? "ts.incrby" : "ts.decrby") && call.recording()) {
-            call.rewrite(5).arg(up ? "TS.INCRBY" : "TS.DECRBY").arg(request, 1).arg(request, 2).arg("TIMESTAMP").arg(timestamp);
+        Effect effect = put(call, 1, series, timestamp, value, DuplicatePolicy.LAST, up ? "ts.incrby" : "ts.decrby");
+        if (effect != Effect.NONE && call.recording()) {
+            end(rewrite(call, 5, effect).arg(up ? "TS.INCRBY" : "TS.DECRBY").arg(request, 1).arg(request, 2)
+                    .arg("TIMESTAMP").arg(timestamp), effect);
         }
     }
 
-    /** Adds a sample, and replies with its timestamp. Returns false if the option IGNORE drops the sample. */
-    private static boolean put(
+    /** Adds a sample unless the option IGNORE drops it, and replies with its timestamp. */
+    private static Effect put(
             SlotCall call, int key, SeriesEditor series, long timestamp, double value, DuplicatePolicy policy, String event) {
         if (timestamp < series.retainedFrom()) {
             throw TOO_OLD;
         }
         if (policy == DuplicatePolicy.LAST && isIgnored(series, timestamp, value)) {
+            notifyUnchanged(call, key, event);
             call.reply().integer(series.lastTimestamp());
-            return false;
+            return Effect.NONE;
         }
         boolean appended = series.isNew(timestamp);
+        Compactions rules = series.hasLinks() ? new Compactions(call, series) : null;
+        boolean corrects = rules != null && !appended && mayCorrect(call) && rules.prepareUpdate(timestamp, value, policy);
+        boolean repeatsWhole = corrects && !call.allows(FeatureLevel.V0_8_0) && call.recording();
+        if (repeatsWhole && Compactions.wholeBytes(call.store(), series) > WHOLE_BYTES_MAX) {
+            call.require(FeatureLevel.V0_8_0);
+        }
         if (!series.put(timestamp, value, policy)) {
             throw DUPLICATE;
         }
-        if (series.hasLinks()) {
-            compact(call, key, series, appended ? rules -> rules.appended(timestamp, value) : rules -> rules.updated(timestamp));
+        if (rules != null) {
+            compact(call, key, series, appended ? () -> rules.appended(timestamp, value) : () -> rules.updated(timestamp));
         }
         call.changed(key, event);
         call.reply().integer(timestamp);
-        return true;
+        if (repeatsWhole) {
+            call.repeatNothing();
+            Compactions.repeatWhole(call, series);
+            return Effect.NONE;
+        }
+        return corrects ? Effect.CORRECTION : Effect.SAMPLE;
+    }
+
+    private static boolean mayCorrect(SlotCall call) {
+        int last = call.argc() - 1;
+        return !call.settings().streamed()
+                || (call.is(last, CORRECTS) && (call.is(last - 2, "ON_DUPLICATE") || call.is(last - 2, "TIMESTAMP")));
     }
 
     private static boolean isIgnored(Series series, long timestamp, double value) {
@@ -282,9 +342,9 @@ public final class SeriesWriteCommands {
                 && Math.abs(value - series.lastValue()) <= options.ignoredDifference();
     }
 
-    private static void compact(SlotCall call, int key, SeriesEditor series, Consumer<Compactions> update) {
+    private static void compact(SlotCall call, int key, SeriesEditor series, Runnable update) {
         try {
-            update.accept(new Compactions(call, series));
+            update.run();
         } catch (MemoryExhaustedException full) {
             call.changed(key, null);
             Compactions.repeatWhole(call, series);
@@ -297,13 +357,21 @@ public final class SeriesWriteCommands {
         long to = RangeQuery.to(call.request(), 3);
         SeriesEditor series = SeriesArguments.edit(call, 1);
         if (series.links().rules().stream().anyMatch(rule -> Buckets.first(rule.buckets().startOf(from)) < series.retainedFrom())) {
-            throw error("When a series has compactions, deleting samples or compaction buckets beyond the series retention period is "
-                    + "not possible");
+            throw BEYOND_RETENTION;
+        }
+        Compactions rules = new Compactions(call, series);
+        if (!call.settings().streamed() && rules.wouldFalsify(from, to)) {
+            if (new SampleCursor(series, from, to, false).next()) {
+                throw BEYOND_RETENTION;
+            }
+            notifyUnchanged(call, 1, "ts.del");
+            call.reply().integer(0);
+            return;
         }
         long formerLast = series.lastTimestamp();
         long deleted = series.delete(from, to);
         if (series.hasLinks() && from <= to) {
-            compact(call, 1, series, rules -> rules.deleted(from, to, formerLast));
+            compact(call, 1, series, () -> rules.deleted(from, to, formerLast));
         }
         call.changed(1, "ts.del");
         call.reply().integer(deleted);

@@ -188,7 +188,7 @@ public final class DispatchServices {
         return new Permissions(keyspace.numbers(), table, clock);
     }
 
-    CallSettings callSettings() {
+    public CallSettings callSettings() {
         return callSettings.current();
     }
 

@@ -45,7 +45,7 @@ public final class Unit {
         command = newCommand;
         slot = newSlot;
         hash = newHash;
-        flags = newCommand == null ? 0 : newCommand.flagBits();
+        flags = newCommand == null ? 0 : newCommand.flagBits(newRequest);
         commonFlags = flags;
         queue = null;
         skipped = false;

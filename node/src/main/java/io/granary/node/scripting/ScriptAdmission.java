@@ -4,6 +4,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ScriptExecution;
+import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
@@ -79,7 +80,7 @@ final class ScriptAdmission {
      * @param server the standalone server that the client uses; -1 for the node or its cluster
      * @throws CommandException if the command may not run
      */
-    void requireCommand(Command<NodeCall> command, ScriptFlags flags, boolean readOnly, boolean wrote, int server) {
+    void requireCommand(Command<NodeCall> command, Request request, ScriptFlags flags, boolean readOnly, boolean wrote, int server) {
         if (condition.stale() && !command.is(CommandFlag.STALE)) {
             throw STALE_COMMAND;
         }
@@ -97,7 +98,8 @@ final class ScriptAdmission {
         if (reason != null) {
             throw reason;
         }
-        CommandException full = command.is(CommandFlag.DENYOOM) && !flags.allowOom() ? execution.outOfMemory() : null;
+        boolean addsData = (command.flagBits(request) & CommandFlag.DENYOOM.bit()) != 0;
+        CommandException full = addsData && !flags.allowOom() ? execution.outOfMemory() : null;
         if (full != null) {
             execution.countRefused(full);
             throw full;

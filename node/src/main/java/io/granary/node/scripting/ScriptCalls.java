@@ -241,7 +241,7 @@ final class ScriptCalls {
         if (denied != null) {
             throw denied;
         }
-        admission.requireCommand(command, flags, readOnly, wrote, caller.standaloneServer());
+        admission.requireCommand(command, request, flags, readOnly, wrote, caller.standaloneServer());
         CommandException forOwner = caller instanceof ClientSession session ? session.refusalAtReplica(command) : null;
         if (forOwner != null) {
             throw forOwner;

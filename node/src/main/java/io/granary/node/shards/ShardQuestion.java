@@ -6,7 +6,6 @@ import io.granary.gossip.NodeId;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
-import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.RowMemory;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
@@ -28,8 +27,8 @@ final class ShardQuestion implements AutoCloseable {
     /** What the nodes need beside the request. */
     final String note;
 
-    /** The keys that the client may read. */
-    final NameFilter readable;
+    /** What all nodes together are asked for. */
+    final SlotQuestion whole;
     final long endNanos;
 
     /** The nodes that have turned out not to run Granary. Only the thread that asks uses this set. */
@@ -41,10 +40,10 @@ final class ShardQuestion implements AutoCloseable {
     /** Why the latest node has given no result; empty if none has told. */
     private String reason = "";
 
-    ShardQuestion(byte[][] request, String note, NameFilter readable, long endNanos, RowMemory memory) {
+    ShardQuestion(byte[][] request, String note, SlotQuestion whole, long endNanos, RowMemory memory) {
         this.request = request;
         this.note = note;
-        this.readable = readable;
+        this.whole = whole;
         this.endNanos = endNanos;
         this.memory = memory;
     }

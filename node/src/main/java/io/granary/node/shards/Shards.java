@@ -103,15 +103,15 @@ public final class Shards {
     /**
      * Returns the parts of the reply, which together cover some slots. Not for an event loop.
      *
+     * @param wanted a node of version 0.7.0 ignores all but its slots, so the caller must filter the part of such a node
      * @param note what the nodes need beside the request
-     * @param readable the keys that the client may read. A node of version 0.7.0 ignores them, so the caller must filter its part
      * @param memory takes the heap for the parts
      * @throws CommandException if a node refuses the request, or if no node answers for some slot in time
      */
-    public List<Frame> ask(SlotSet slots, byte[][] request, String note, NameFilter readable, long timeoutMs, RowMemory memory)
+    public List<Frame> ask(SlotQuestion wanted, byte[][] request, String note, long timeoutMs, RowMemory memory)
             throws InterruptedException {
-        try (ShardQuestion question = new ShardQuestion(request, note, readable, endNanos(timeoutMs), memory)) {
-            return ask(slots, question, timeoutMs);
+        try (ShardQuestion question = new ShardQuestion(request, note, wanted, endNanos(timeoutMs), memory)) {
+            return ask(question, timeoutMs);
         }
     }
 
@@ -119,9 +119,9 @@ public final class Shards {
         return clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
-    private List<Frame> ask(SlotSet slots, ShardQuestion question, long timeoutMs) throws InterruptedException {
+    private List<Frame> ask(ShardQuestion question, long timeoutMs) throws InterruptedException {
         List<Frame> found = new ArrayList<>();
-        SlotSet missing = slots;
+        SlotSet missing = question.whole.slots();
         Map<String, SlotSet> migrating = new HashMap<>();
         int round = 0;
         while (!missing.isEmpty()) {
@@ -154,7 +154,7 @@ public final class Shards {
             }
         }
         for (Map.Entry<String, SlotSet> each : migrating.entrySet()) {
-            found.add(askTarget(each.getKey(), new SlotQuestion(each.getValue(), true, question.readable), question));
+            found.add(askTarget(each.getKey(), question.whole.about(each.getValue(), true), question));
         }
         return found;
     }
@@ -206,8 +206,9 @@ public final class Shards {
 
     /** Asks a single node. Returns null if it does not answer. */
     public @Nullable Frame askNode(NodeView node, byte[][] request, String note, RowMemory memory) {
-        try (ShardQuestion question = new ShardQuestion(request, note, NameFilter.ALL, endNanos(NODE_TIMEOUT_MS), memory)) {
-            return askNode(node, question, new SlotQuestion(SlotSet.EMPTY, false, NameFilter.ALL));
+        SlotQuestion noSlots = new SlotQuestion(SlotSet.EMPTY, false, NameFilter.ALL);
+        try (ShardQuestion question = new ShardQuestion(request, note, noSlots, endNanos(NODE_TIMEOUT_MS), memory)) {
+            return askNode(node, question, noSlots);
         }
     }
 
@@ -243,11 +244,11 @@ public final class Shards {
                 if (node.id().equals(now.myself().id())) {
                     mine = wanted;
                 } else {
-                    begin(node, question, new SlotQuestion(wanted, false, question.readable), asked);
+                    begin(node, question, question.whole.about(wanted, false), asked);
                 }
             }
             if (!mine.isEmpty()) {
-                Part part = askMyself(question, new SlotQuestion(mine, false, question.readable));
+                Part part = askMyself(question, question.whole.about(mine, false));
                 if (part != null) {
                     parts.add(part);
                 }
@@ -333,7 +334,7 @@ public final class Shards {
                 if (reply != null) {
                     asked.answered = true;
                     others.give(asked.node, asked.connection);
-                    return knowsNoPatterns(asked.wanted, reply)
+                    return knowsOnlySlots(asked.wanted, reply)
                             ? askNode(asked.node, question, new SlotQuestion(asked.wanted.slots(), asked.wanted.imported(), NameFilter.ALL))
                             : reply;
                 }
@@ -351,9 +352,9 @@ public final class Shards {
         return null;
     }
 
-    /** Whether a node of version 0.7.0 has refused the patterns of the client. */
-    private static boolean knowsNoPatterns(SlotQuestion wanted, Frame reply) {
-        return !wanted.readable().isAll() && reply.isError() && reply.text().equals(SlotQuestion.INVALID.text());
+    /** Whether a node of version 0.7.0 has refused the other parts of a question. */
+    private static boolean knowsOnlySlots(SlotQuestion wanted, Frame reply) {
+        return !wanted.hasOnlySlots() && reply.isError() && reply.text().equals(SlotQuestion.INVALID.text());
     }
 
     /** The node that is asked for the slots of a primary that does not run Granary: its replicas in turn, or itself if it has none. */

@@ -106,8 +106,9 @@ public final class CommandQueue {
         }
         bypassesMemory = false;
         size++;
-        flags |= command.flagBits();
-        commonFlags &= command.flagBits();
+        long ofRequest = command.flagBits(request);
+        flags |= ofRequest;
+        commonFlags &= ofRequest;
         otherBytes += removes(command) ? 0 : bytes;
         slot = slotOfAll;
         return true;

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ public final class Command<C> {
     private final Body<? super C> body;
 
     private long flagBits;
+    private @Nullable Predicate<Request> addsNoData;
     private long declaredCategories;
     private boolean categoriesDeclared;
     private int arity;
@@ -78,6 +80,7 @@ public final class Command<C> {
         syntax = row.syntax;
         body = newBody;
         flagBits = row.flagBits;
+        addsNoData = row.addsNoData;
         declaredCategories = row.declaredCategories;
         categoriesDeclared = row.categoriesDeclared;
         arity = row.arity;
@@ -175,6 +178,13 @@ public final class Command<C> {
         for (CommandFlag flag : flags) {
             row.flagBits |= flag.bit();
         }
+        return row;
+    }
+
+    /** Exempts the requests that cannot add data from {@link CommandFlag#DENYOOM}. The condition also gets invalid requests. */
+    public Command<C> addsNoDataIf(Predicate<Request> condition) {
+        Command<C> row = new Command<>(this);
+        row.addsNoData = condition;
         return row;
     }
 
@@ -406,6 +416,11 @@ public final class Command<C> {
 
     public long flagBits() {
         return flagBits;
+    }
+
+    /** The flags that apply to a request: see {@link #addsNoDataIf}. */
+    public long flagBits(Request request) {
+        return addsNoData != null && addsNoData.test(request) ? flagBits & ~CommandFlag.DENYOOM.bit() : flagBits;
     }
 
     /** All ACL categories as bits: the declared ones, or else that of the group, and those that follow from the flags. */

@@ -3,7 +3,6 @@ package io.granary.slots.command;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.EvictionPolicy;
-import io.granary.slots.keyspace.HitsClock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
@@ -217,17 +216,21 @@ public abstract class KeyLookup extends CallChanges {
     }
 
     private void accessed(SlotStore keys, long record, boolean written) {
-        int clock = keys.accessClock(record);
-        if (countsFrequency(keys, record)) {
-            int decayMinutes = settings.lfuDecayMinutes();
-            keys.accessClock(record, AccessClock.lfuAccessed(clock, nowMs(), decayMinutes, settings.lfuLogFactor(), random()));
-        } else if (clock != lruClock) {
-            EvictionPolicy policy = policy(keys, record);
-            int next = policy.countsUses() ? HitsClock.accessed(clock, lruClock) : lruClock;
-            if (next != clock && (written || !policy.ignoresReads())) {
-                keys.accessClock(record, next);
-            }
+        if (!plainClock || keys.accessClock(record) != lruClock) {
+            KeyTouch.update(keys, record, written, settings, nowMs(), random());
         }
+    }
+
+    /** Counts a write to a record that the call has not looked up. */
+    public final void touchWritten(long record) {
+        if (!noTouch) {
+            accessed(store(), record, true);
+        }
+    }
+
+    /** What counts the reads of keys that this call does not look up. */
+    public final KeyTouch keyTouch() {
+        return new KeyTouch(settings, random(), noTouch);
     }
 
     /** The access clock for a new record. */

@@ -28,6 +28,10 @@ public final class RowMemory implements AutoCloseable {
         taken += part;
     }
 
+    public HeapShare share() {
+        return share;
+    }
+
     public long used() {
         return used;
     }

@@ -14,6 +14,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.KeyTouch;
 import io.granary.slots.command.ValueCheck;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.hash.HashKind;
@@ -121,6 +122,11 @@ public final class KeyReader {
         }
         hash = new HashValue(store, record, NO_HASH, trees);
         return true;
+    }
+
+    /** Counts a use of the open key. */
+    public void touch(KeyTouch touch) {
+        touch.read(store, record, nowMs);
     }
 
     /** Copies the name to native memory, which one key after another uses. */

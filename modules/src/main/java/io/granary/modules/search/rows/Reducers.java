@@ -17,6 +17,8 @@ final class Reducers {
     /** Reducers for requests over several nodes. Clients cannot name them, because their names have small letters. */
     static final String FIGURES = "figures";
     static final String MERGED = "merged ";
+    static final String STATE = "state of ";
+    static final String FIRST_DOCUMENT = "first document";
 
     private static final int SAMPLE_MAX = 1000;
 
@@ -39,8 +41,15 @@ final class Reducers {
 
     /** What makes the reducer for a new group. */
     Supplier<Reducer> of(Reduction reduction) {
+        if (reduction.function().startsWith(STATE)) {
+            String function = reduction.function().substring(STATE.length());
+            Supplier<Mergeable> made = mergeable(function, new Reduction(function, reduction.arguments(), reduction.name()));
+            return () -> made.get().sending();
+        }
         boolean merges = reduction.function().startsWith(MERGED);
-        return switch (merges ? reduction.function().substring(MERGED.length()) : reduction.function()) {
+        String function = merges ? reduction.function().substring(MERGED.length()) : reduction.function();
+        return switch (function) {
+            case FIRST_DOCUMENT -> FirstDocument::new;
             case FIGURES -> {
                 int column = column(reduction, 1, 1);
                 yield () -> new Statistics(column, false, Statistics::figures);
@@ -64,6 +73,20 @@ final class Reducers {
                 int column = column(reduction, 1, 1);
                 yield () -> new DistinctValues(column, run.memory);
             }
+            case "COLLECT" -> {
+                Collected.Wanted wanted = collected(reduction);
+                yield () -> new Collected(wanted, run.memory);
+            }
+            default -> {
+                Supplier<Mergeable> made = mergeable(function, reduction);
+                int column = columns.applyAsInt(reduction.arguments().getFirst());
+                yield () -> merges ? made.get().merging(column) : made.get();
+            }
+        };
+    }
+
+    private Supplier<Mergeable> mergeable(String function, Reduction reduction) {
+        return switch (function) {
             case "QUANTILE" -> {
                 int column = column(reduction, 2, 2);
                 double share = number(reduction, 1);
@@ -74,13 +97,25 @@ final class Reducers {
                 int wanted = (int) number(reduction, SAMPLE_MAX);
                 yield () -> new Sample(column, wanted, run.memory, run.random);
             }
-            case "COLLECT" -> {
-                Collected.Wanted wanted = collected(reduction);
-                yield () -> new Collected(wanted, run.memory);
-            }
             case "FIRST_VALUE" -> firstValue(reduction);
-            default -> throw new CommandException("No such reducer: " + reduction.function());
+            default -> throw new CommandException("No such reducer: " + function);
         };
+    }
+
+    /** The number of a group's first document, which determines the order of the groups. */
+    private static final class FirstDocument implements Reducer {
+
+        private int first = Integer.MAX_VALUE;
+
+        @Override
+        public void add(Row row) {
+            first = Math.min(first, row.document);
+        }
+
+        @Override
+        public Value result() {
+            return Value.of(first);
+        }
     }
 
     /** The reducer COUNT. */
@@ -105,7 +140,7 @@ final class Reducers {
         return () -> new Statistics(column, merges, statistics -> Value.of(result.applyAsDouble(statistics)));
     }
 
-    private Supplier<Reducer> firstValue(Reduction reduction) {
+    private Supplier<Mergeable> firstValue(Reduction reduction) {
         int column = column(reduction, 1, 4);
         List<String> arguments = reduction.arguments();
         if (arguments.size() == 1) {

@@ -37,6 +37,9 @@ public final class Accumulator {
     private static final int NO_PREDECESSOR = 7;
     private static final int ADDED = 8;
 
+    /** A term is not subtracted from a sum if its rounding error exceeds this fraction of the remainder. */
+    private static final double CANCELLATION_MAX = 1e-6;
+
     private final Aggregator aggregator;
     private final boolean reverse;
     private final long[] state;
@@ -58,8 +61,32 @@ public final class Accumulator {
         this.hasSamples = hasSamples;
     }
 
+    /** Continues with the result of a closed bucket. Returns null if the state has more than the result. */
+    public static @Nullable Accumulator ofResult(Aggregator aggregator, double result) {
+        Accumulator resumed = new Accumulator(aggregator, false);
+        switch (aggregator) {
+            case MIN -> resumed.set(LOWEST, result);
+            case MAX -> resumed.set(HIGHEST, result);
+            case SUM, COUNT, COUNT_NAN, COUNT_ALL, FIRST, LAST -> resumed.set(RESULT, result);
+            case AVG, RANGE, STD_P, STD_S, VAR_P, VAR_S, TWA -> {
+                return null;
+            }
+        }
+        resumed.hasSamples = true;
+        return resumed;
+    }
+
+    public Accumulator copy() {
+        return new Accumulator(aggregator, state.clone(), hasSamples);
+    }
+
     public Aggregator aggregator() {
         return aggregator;
+    }
+
+    /** For TWA, the time from which the bucket has a value. */
+    public long coveredFrom() {
+        return state[COVERED_FROM];
     }
 
     public long[] state() {
@@ -139,6 +166,61 @@ public final class Accumulator {
             case TWA -> addWeighted(timestamp, value);
         }
         hasSamples = true;
+    }
+
+    /**
+     * Replaces the value of a sample that was added, for the aggregators that ignore the order of the samples. Returns false if the new
+     * result depends on the other samples. The state is then undefined.
+     */
+    public boolean replace(double old, double value) {
+        if (!aggregator.accepts(old)) {
+            add(0, value);
+            return true;
+        }
+        return switch (aggregator) {
+            case COUNT, COUNT_NAN, COUNT_ALL -> {
+                set(RESULT, get(RESULT) - (aggregator.accepts(value) ? 0 : 1));
+                hasSamples = get(RESULT) > 0;
+                yield true;
+            }
+            case MIN, MAX, RANGE -> {
+                boolean losesExtreme = value < old ? aggregator != Aggregator.MIN && old >= get(HIGHEST)
+                        : aggregator != Aggregator.MAX && old <= get(LOWEST);
+                add(0, value);
+                yield !losesExtreme;
+            }
+            case SUM -> replaceTerm(RESULT, old, value);
+            case AVG -> state[OVERFLOWED] == 0 && replaceTerm(RESULT, old, value);
+            case STD_P, STD_S, VAR_P, VAR_S -> replaceTerm(RESULT, old, value) && replaceTerm(SQUARES, old * old, value * value);
+            case FIRST, LAST, TWA -> false;
+        };
+    }
+
+    /** Returns false if the old term was so large that the sum has lost the other terms. */
+    private boolean replaceTerm(int word, double old, double term) {
+        set(word, get(word) - old + term);
+        return Math.ulp(old) <= CANCELLATION_MAX * Math.max(1, Math.abs(get(word)));
+    }
+
+    /**
+     * Inserts a sample into the open bucket of TWA, or replaces one. Returns false as {@link #replace} does.
+     *
+     * @param before the previous number, which was added
+     * @param after the next number, if there is one
+     */
+    public boolean reroute(Sample before, @Nullable Sample old, Sample added, @Nullable Sample after) {
+        state[ADDED] += old == null ? 1 : 0;
+        if (after == null) {
+            state[COVERED_TO] = added.timestamp();
+            state[PREVIOUS_TIME] = added.timestamp();
+            set(PREVIOUS_VALUE, added.value());
+        }
+        double oldArea = old == null ? area(before, after) : area(before, old) + area(old, after);
+        return replaceTerm(RESULT, oldArea, area(before, added) + area(added, after));
+    }
+
+    private static double area(Sample from, @Nullable Sample to) {
+        return to == null ? 0 : (from.value() + to.value()) * (double) (to.timestamp() - from.timestamp()) / 2;
     }
 
     private void addToMean(double value) {

@@ -68,7 +68,8 @@ public enum Aggregator {
         return this == COUNT || this == COUNT_NAN || this == COUNT_ALL;
     }
 
-    boolean accepts(double value) {
+    /** Whether a sample with this value is aggregated. */
+    public boolean accepts(double value) {
         return this == COUNT_ALL || Double.isNaN(value) == (this == COUNT_NAN);
     }
 }

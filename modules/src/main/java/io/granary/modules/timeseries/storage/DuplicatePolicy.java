@@ -32,12 +32,12 @@ public enum DuplicatePolicy {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    boolean refuses(double old, double added) {
+    public boolean refuses(double old, double added) {
         return this == BLOCK || ((this == MIN || this == MAX || this == SUM) && Double.isNaN(old) != Double.isNaN(added));
     }
 
     /** The value that remains. A number takes precedence over NaN. */
-    double merge(double old, double added) {
+    public double merge(double old, double added) {
         if (Double.isNaN(old) || Double.isNaN(added)) {
             return Double.isNaN(added) ? old : added;
         }

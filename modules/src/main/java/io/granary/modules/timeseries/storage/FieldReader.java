@@ -46,6 +46,12 @@ public final class FieldReader {
         return words;
     }
 
+    public byte[] bytes() {
+        byte[] content = new byte[count()];
+        bytes.get(content);
+        return content;
+    }
+
     public String text() {
         int length = count();
         bytes.position(bytes.position() + length);

@@ -31,8 +31,12 @@ public final class FieldWriter {
     }
 
     public FieldWriter text(String text) {
-        number(text.length());
-        bytes.writeBytes(text.getBytes(StandardCharsets.ISO_8859_1));
+        return bytes(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    public FieldWriter bytes(byte[] content) {
+        number(content.length);
+        bytes.writeBytes(content);
         return this;
     }
 

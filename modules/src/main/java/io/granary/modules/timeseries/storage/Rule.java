@@ -13,7 +13,7 @@ public final class Rule {
     private static final int FIXED_BYTES = 128;
 
     private final Buckets buckets;
-    private final Accumulator accumulator;
+    private Accumulator accumulator;
     private String destination;
     private long openBucket;
 
@@ -43,6 +43,10 @@ public final class Rule {
 
     public Accumulator accumulator() {
         return accumulator;
+    }
+
+    public void accumulator(Accumulator corrected) {
+        accumulator = corrected;
     }
 
     public long openBucket() {

@@ -138,6 +138,18 @@ public class Series implements SampleSource {
         return get(Field.SAMPLES) - count(0, first + 1) + retained.size();
     }
 
+    /** No stored sample is before this timestamp; 0 if the series is empty. */
+    public final long storedFrom() {
+        words.reopen();
+        return isEmpty() ? 0 : firstTimestamp(0);
+    }
+
+    /** About the number of samples in the blocks that a range overlaps. Decodes no block. */
+    public final long estimateSamples(long from, long to) {
+        words.reopen();
+        return isEmpty() || from > to ? 0 : (blockOf(to) - blockOf(from) + 1) * Math.ceilDiv(get(Field.SAMPLES), blocks());
+    }
+
     /** Whether so many unexpired samples are at or after a timestamp. Decodes one block. */
     public final boolean hasSamples(long from, long wanted) {
         long found = 0;

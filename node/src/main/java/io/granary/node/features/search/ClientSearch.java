@@ -7,6 +7,7 @@ import io.granary.modules.search.NodeSearch;
 import io.granary.node.config.Latin1;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
@@ -27,7 +28,7 @@ final class ClientSearch implements AllShards {
 
     private final byte[][] arguments;
     private final Request request;
-    private final NameFilter readable;
+    private final SlotQuestion wanted;
     private final BooleanSupplier connected;
     private final Shards shards;
     private final KnownStatistics known;
@@ -38,10 +39,10 @@ final class ClientSearch implements AllShards {
 
     /** @param connected whether the client is still there */
     ClientSearch(
-            byte[][] arguments, NameFilter readable, BooleanSupplier connected, Shards shards, KnownStatistics known, HeapShare share) {
+            byte[][] arguments, SlotQuestion wanted, BooleanSupplier connected, Shards shards, KnownStatistics known, HeapShare share) {
         this.arguments = arguments;
         request = InternalRequests.of(arguments);
-        this.readable = readable;
+        this.wanted = wanted;
         this.connected = connected;
         this.shards = shards;
         this.known = known;
@@ -60,12 +61,12 @@ final class ClientSearch implements AllShards {
 
     /** Another request of the same client. */
     ClientSearch with(byte[][] other) {
-        return new ClientSearch(other, readable, connected, shards, known, share);
+        return new ClientSearch(other, wanted, connected, shards, known, share);
     }
 
     /** The same request without the restrictions of the user. The client must not get the result. */
     ClientSearch withAllKeys() {
-        return new ClientSearch(arguments, NameFilter.ALL, connected, shards, known, share);
+        return new ClientSearch(arguments, new SlotQuestion(SlotSet.ALL, false, NameFilter.ALL), connected, shards, known, share);
     }
 
     /** The same request with further options. */
@@ -75,6 +76,12 @@ final class ClientSearch implements AllShards {
 
     private byte[][] followedBy(List<String> options) {
         return Stream.concat(Arrays.stream(arguments), options.stream().map(Latin1::bytes)).toArray(byte[][]::new);
+    }
+
+    @Override
+    public AllShards within(String scope) {
+        SlotQuestion narrower = new SlotQuestion(wanted.slots(), false, wanted.readable(), wanted.noTouch(), scope);
+        return new ClientSearch(arguments, narrower, connected, shards, known, share);
     }
 
     @Override
@@ -123,7 +130,7 @@ final class ClientSearch implements AllShards {
         long usedBefore = memory.used();
         while (true) {
             try {
-                return shards.ask(SlotSet.ALL, words, statistics, readable, timeoutMs(request), memory);
+                return shards.ask(wanted, words, statistics, timeoutMs(request), memory);
             } catch (CommandException failure) {
                 boolean timed = MergedSearch.timeoutMs(request) > 0;
                 if (failure.text().startsWith(Shards.TIMED_OUT)) {

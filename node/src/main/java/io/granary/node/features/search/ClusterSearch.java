@@ -23,10 +23,12 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.shards.LaterReplies;
 import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
@@ -142,7 +144,8 @@ final class ClusterSearch implements ClusterIndexes {
         Arrays.setAll(arguments, i -> HeapRoom.copy(request, i));
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
         NameFilter readable = command.fullName().equals("ft._list") ? rights.readableKeys() : rights.queryableKeys();
-        ClientSearch search = new ClientSearch(arguments, readable, session::isConnected, shards, statistics, share);
+        SlotQuestion wanted = new SlotQuestion(SlotSet.ALL, false, readable, session.noTouch(), "");
+        ClientSearch search = new ClientSearch(arguments, wanted, session::isConnected, shards, statistics, share);
         Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {
             case "ft._list" -> (reply, memory) -> replySet(reply, names(definitions.readable(readable), search.ask(memory), readable));

@@ -6,6 +6,7 @@ import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -30,6 +31,7 @@ final class ForgottenIndexes {
 
     private static final long PERIOD_MS = 1000;
     private static final long TIMEOUT_MS = 5000;
+    private static final SlotQuestion ALL_KEYS = new SlotQuestion(SlotSet.ALL, false, NameFilter.ALL);
 
     private final Definitions definitions;
     private final Supplier<List<Definition>> temporary;
@@ -99,6 +101,6 @@ final class ForgottenIndexes {
 
     private List<Frame> ask(RowMemory memory, String... words) throws InterruptedException {
         byte[][] request = Stream.of(words).map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toArray(byte[][]::new);
-        return shards.ask(SlotSet.ALL, request, ClusterStatistics.NONE, NameFilter.ALL, TIMEOUT_MS, memory);
+        return shards.ask(ALL_KEYS, request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
     }
 }

@@ -23,8 +23,8 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -79,7 +79,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
     private final ServedSlots servedSlots;
     private final NodeCondition condition;
     private final Clock clock;
-    private final Supplier<SearchSettings> settings;
+    private final Supplier<CallSettings> settings;
     /** The names of the indexes; null before the first {@link #define}, which brings those from before the start. */
     private volatile @Nullable Set<String> names;
     /** The thread that has it may use the indexes. */
@@ -104,7 +104,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
      */
     LocalSearches(
             Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, Clock clock,
-            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links, Supplier<SearchSettings> settings,
+            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links, Supplier<CallSettings> settings,
             Supplier<BackgroundCommands> writes) {
         this.keyspace = keyspace;
         this.writes = writes;
@@ -284,8 +284,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
                     throw SearchCall.LongerException.INSTANCE;
                 }
             }
-            SearchCall call = new SearchCall(
-                    keyspace, reply, settings.get(), random, search.asked.readable(), clock, search.endMs, stepsEndNanos);
+            SearchCall call = new SearchCall(keyspace, reply, settings.get(), random, search.asked, clock, search.endMs, stepsEndNanos);
             if (deletes(request)) {
                 call.begin(request, 0, 0, clock.unixMs());
                 delete(call, served);
@@ -293,7 +292,7 @@ final class LocalSearches implements Shards.Local, AutoCloseable {
                 return;
             }
             call.begin(request, 0, 0, nowMs);
-            replies.withinLimit(() -> NodeSearch.run(call, indexes, served, search.statistics));
+            replies.withinLimit(() -> NodeSearch.run(call, indexes, served, search.statistics, search.asked.scope()));
         } catch (CommandException failure) {
             if (LaterReplies.isOwnShortage(failure) && stepsEndNanos != SearchCall.ANY_TIME) {
                 // only the thread for searches can wait for evictions

@@ -1,13 +1,13 @@
 package io.granary.node.features.search;
 
 import io.granary.node.shards.Shards;
+import io.granary.node.shards.SlotQuestion;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Progress;
-import io.granary.slots.command.SearchSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.random.RandomGenerator;
@@ -40,10 +40,11 @@ final class SearchCall extends SlotCall {
      * @param stepsEndNanos after this time, no further step begins; {@link #ANY_TIME} for no limit
      */
     SearchCall(
-            Keyspace keyspace, ReplyWriter reply, SearchSettings settings, RandomGenerator random, NameFilter readable, Clock clock,
+            Keyspace keyspace, ReplyWriter reply, CallSettings settings, RandomGenerator random, SlotQuestion asked, Clock clock,
             long endMs, long stepsEndNanos) {
-        super(keyspace, reply, CallSettings.DEFAULT.with(settings.ofShard()), random);
-        this.readable = readable;
+        super(keyspace, reply, settings.with(settings.search().ofShard()), random);
+        noTouch(asked.noTouch());
+        readable = asked.readable();
         this.clock = clock;
         this.endMs = endMs;
         this.stepsEndNanos = stepsEndNanos;

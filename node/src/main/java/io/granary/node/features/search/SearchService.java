@@ -28,10 +28,10 @@ import io.granary.node.shards.SlotQuestion;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.resp.Request;
+import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
-import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
@@ -66,7 +66,7 @@ public final class SearchService implements NodeFeature {
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
             BooleanSupplier linked, NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator,
             Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults,
-            LinkFile links, Supplier<SearchSettings> settings) {
+            LinkFile links, Supplier<CallSettings> settings) {
         this.definitions = definitions;
         this.reads = reads;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), condition.budget(), faults);
@@ -83,7 +83,7 @@ public final class SearchService implements NodeFeature {
         cursors = new ClusterCursors(changes, aggregations, view, shards, replies, generators, clock);
         search = new ClusterSearch(
                 changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators,
-                new ShardOptions(settings));
+                new ShardOptions(() -> settings.get().search()));
         forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock, faults.threads());
     }
 

@@ -7,6 +7,7 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.gossip.ClusterView;
 import io.granary.modules.timeseries.LabelQuery;
+import io.granary.modules.timeseries.SeriesScope;
 import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.ConfirmedReads;
@@ -26,11 +27,13 @@ import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.KeyTouch;
 import io.granary.slots.command.NameFilter;
 import io.granary.slots.command.Reach;
 import io.granary.slots.command.RowMemory;
@@ -39,6 +42,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
@@ -48,7 +52,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Answers label queries of clients and of other nodes. Each runs on a virtual thread, while its client is blocked. */
+/** Answers label queries of clients and of other nodes. All but brief ones run on a virtual thread, while the client is blocked. */
 public final class LabelQueries implements NodeFeature {
 
     private static final String SUBCOMMAND = "SERIES";
@@ -63,7 +67,8 @@ public final class LabelQueries implements NodeFeature {
     /** @param linked see {@link ServedSlots} */
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, NodeConnector connector,
-            Supplier<ConfirmedReads> reads, Supplier<ByteBufAllocator> allocator, Clock clock, Faults faults) {}
+            Supplier<ConfirmedReads> reads, Supplier<ByteBufAllocator> allocator, Supplier<CallSettings> settings, Clock clock,
+            Faults faults) {}
 
     private final Keyspace keyspace;
     private final Services services;
@@ -98,11 +103,11 @@ public final class LabelQueries implements NodeFeature {
                                     "An internal command. Returns what a label query finds in the slots of this node.")
                             .system()
                             .flags(ADMIN, READONLY, NOSCRIPT, NO_MULTI)));
-            rows.add(Command.<NodeCall>of("TIMESERIES.REFRESHCLUSTER", "", call -> call.reply().ok()).group(Group.TIMESERIES)
-                    .doc("1.6.0", "O(1)", "Does nothing, because label queries always use the current topology.")
-                    .reach(Reach.REQUEST)
-                    .flags(NOSCRIPT));
         }
+        rows.add(Command.<NodeCall>of("TIMESERIES.REFRESHCLUSTER", "", call -> call.reply().ok()).group(Group.TIMESERIES)
+                .doc("1.6.0", "O(1)", "Does nothing, because label queries always use the current topology.")
+                .reach(Reach.REQUEST)
+                .flags(NOSCRIPT));
         return rows;
     }
 
@@ -112,24 +117,30 @@ public final class LabelQueries implements NodeFeature {
         LabelQuery query = new LabelQuery(kind, call.request());
         int database = call.database();
         NameFilter readable = call.queryableKeys();
-        boolean distributed = keyspace.numbers().areDistributed(database);
-        if (call.inTransaction()) {
-            if (distributed) {
-                throw IN_TRANSACTION;
-            }
+        if (call.inTransaction() && keyspace.numbers().areDistributed(database)) {
+            throw IN_TRANSACTION;
+        }
+        // to wake another thread takes longer than a brief query
+        if (call.inTransaction() || (!keyspace.clustered() && query.isBrief(keyspace.terms(database)))) {
             try (RowMemory memory = new RowMemory(keyspace.heapShare())) {
-                query.reply(call.reply(), searchAll(query, database, readable, call.nowMs(), memory), readable, memory);
+                LabelQuery.Client client = new LabelQuery.Client(database, call.nowMs(), readable, call.keyTouch());
+                query.reply(call.reply(), here(query, client, memory), readable, memory);
             }
             return;
         }
         byte[][] request = arguments(call.request(), 0);
         request[0] = (PREFIX + kind).getBytes(StandardCharsets.US_ASCII);
-        SlotSet slots = distributed ? SlotSet.ALL : SlotSet.of(keyspace.numbers().homeSlot(database));
-        String note = note(database, readable);
+        boolean noTouch = call.caller().noTouch();
         replies.answer(call.session(), 0, replies.repeatedForMemory((reply, memory) -> query.reply(reply,
-                keyspace.clustered() ? results(shards.ask(slots, request, note, readable, Shards.NODE_TIMEOUT_MS, memory))
-                        : searchAll(query, database, readable, services.clock.unixMs(), memory),
+                keyspace.clustered() ? inShards(request, database, readable, noTouch, memory)
+                        : here(query, client(database, readable, noTouch), memory),
                 readable, memory)));
+    }
+
+    /** For a search on another thread than that of its client. */
+    private LabelQuery.Client client(int database, NameFilter readable, boolean noTouch) {
+        KeyTouch touch = new KeyTouch(services.settings.get(), new SplittableRandom(services.clock.nanos()), noTouch);
+        return new LabelQuery.Client(database, services.clock.unixMs(), readable, touch);
     }
 
     /** The first digit tells whether the client may read all keys. */
@@ -149,24 +160,35 @@ public final class LabelQueries implements NodeFeature {
         return IntStream.range(first, request.count()).mapToObj(i -> HeapRoom.copy(request, i)).toArray(byte[][]::new);
     }
 
-    private static List<byte[]> results(List<Frame> parts) {
-        return parts.stream().flatMap(part -> part.items().stream()).map(result -> ((Frame.Bulk) result).bytes()).toList();
-    }
-
-    private List<byte[]> searchAll(LabelQuery query, int database, NameFilter readable, long nowMs, RowMemory memory) {
-        List<byte[]> results = new ArrayList<>();
-        search(query, database, readable, SlotSet.ALL, nowMs, result -> {
-            memory.take(result.length);
-            results.add(result);
+    private LabelQuery.Searches inShards(byte[][] request, int database, NameFilter readable, boolean noTouch, RowMemory memory) {
+        return new LabelQuery.Searches(keyspace.numbers().areDistributed(database) ? shards.count() : 1, scope -> {
+            SlotQuestion wanted = new SlotQuestion(LabelQuery.slots(keyspace, database, scope), false, readable, noTouch, scope.text());
+            try {
+                return shards.ask(wanted, request, note(database, readable), Shards.NODE_TIMEOUT_MS, memory).stream()
+                        .flatMap(part -> part.items().stream()).map(result -> ((Frame.Bulk) result).bytes()).toList();
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new CommandException(Shards.TIMED_OUT);
+            }
         });
-        return results;
     }
 
-    private void search(LabelQuery query, int database, NameFilter readable, SlotSet slots, long nowMs, Consumer<byte[]> results) {
+    private LabelQuery.Searches here(LabelQuery query, LabelQuery.Client client, RowMemory memory) {
+        return new LabelQuery.Searches(1, scope -> {
+            List<byte[]> results = new ArrayList<>();
+            search(query, SlotSet.ALL, scope, client, result -> {
+                memory.take(result.length);
+                results.add(result);
+            });
+            return results;
+        });
+    }
+
+    private void search(LabelQuery query, SlotSet slots, SeriesScope scope, LabelQuery.Client client, Consumer<byte[]> results) {
         running.readLock().lock();
         try {
             requireOpen();
-            query.search(keyspace, database, slots, nowMs, readable, this::requireOpen, results);
+            query.search(keyspace, slots, scope, client, this::requireOpen, results);
         } finally {
             running.readLock().unlock();
         }
@@ -212,7 +234,7 @@ public final class LabelQueries implements NodeFeature {
         }
         served.answerByKey(reply, asked, slots -> {
             long[] count = {0};
-            search(query, database, asked.readable(), slots, services.clock.unixMs(), result -> {
+            search(query, slots, SeriesScope.of(asked.scope()), client(database, asked.readable(), asked.noTouch()), result -> {
                 reply.bulk(result);
                 count[0]++;
             });

@@ -3,6 +3,7 @@ package io.granary.node.features.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.modules.search.ClusterStatistics;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
@@ -171,6 +172,30 @@ class ClusterSearchTest {
         same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "LIMIT", "0", "2");
         same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "FILTER", "@price > 99", "SORTBY", "1", "@price");
         same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@unknown");
+    }
+
+    @Test
+    void shardsSendOnlyWhatTheResultNeeds() {
+        String groups = "FT.AGGREGATE books * GROUPBY 1 @town REDUCE FIRST_VALUE 4 @title BY @price DESC REDUCE FIRST_VALUE 3 @weight BY "
+                + "@price REDUCE FIRST_VALUE 1 @town REDUCE QUANTILE 2 @weight 0.9 REDUCE COUNT 0 SORTBY 1 @town";
+        same(groups.split(" "));
+        same("FT.AGGREGATE books * GROUPBY 0 REDUCE QUANTILE 2 @price 2".split(" "));
+        same("FT.AGGREGATE books * FILTER @price==17 LIMIT 0 5".split(" "));
+        same("FT.AGGREGATE books * FILTER @price==17".split(" "));
+        String sample = "FT.AGGREGATE books * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @price %d";
+        for (int wanted : new int[] {7, 1000}) {
+            assertThat(clients[0].ask(sample.formatted(wanted).split(" ")).items().getLast().items().getLast().items()).map(Frame::text)
+                    .hasSize(Math.min(wanted, KEYS)).doesNotHaveDuplicates();
+        }
+        // six entries surround the rows of a shard
+        assertThat(ofShard("0-16383;states", groups)).hasSize(6 + TOWNS.length);
+        assertThat(ofShard("0-16383", "FT.AGGREGATE books * FILTER @price<0 LIMIT 0 5")).hasSize(6);
+    }
+
+    private List<Frame> ofShard(String question, String request) {
+        String[] words = Stream.concat(Stream.of("CLUSTER", "SEARCH", question, ClusterStatistics.NONE), Stream.of(request.split(" ")))
+                .toArray(String[]::new);
+        return clients[0].ask(words).items().getLast().items();
     }
 
     /** The scores by key. Documents with the same score have no order of their own in a cluster. */

@@ -17,8 +17,8 @@ import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.NameFilter;
-import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
@@ -61,7 +61,7 @@ class LocalSearchesTest {
                 keyspace, () -> null, new NodeCondition(), () -> true, clock,
                 new LaterReplies(() -> ByteBufAllocator.DEFAULT, keyspace.heapShare(), MemoryBudget.unlimited(), faults),
                 new Random(1), faults, new LinkFile(new FileDisk(), Configuration.of(), "links", NodeLog.silent(), faults),
-                () -> SearchSettings.DEFAULT, () -> {
+                () -> CallSettings.DEFAULT, () -> {
                     throw new IllegalStateException("no test deletes keys");
                 });
     }

@@ -75,6 +75,35 @@ class CompactionRulesTest {
     }
 
     @Test
+    void aRefusedSampleAlsoHasAnEvent() throws IOException {
+        start("--notify-keyspace-events", "Kd");
+        run(observer, "SUBSCRIBE __keyspace@0__:raw");
+        assertThat(writer.cli("TS.MADD", "raw", "1", "6")).contains("BLOCK");
+        assertThat(writer.cli("TS.ADD", "raw", "1", "6")).contains("BLOCK");
+        run(writer, "TS.DEL raw 1 1");
+        assertThat(observer.reply()).contains("ts.add");
+        assertThat(observer.reply()).contains("ts.add");
+        assertThat(observer.reply()).contains("ts.del");
+    }
+
+    @Test
+    void aFullNodeAcceptsTheCommandsThatShrinkASeries() throws IOException {
+        start();
+        run(writer, "TS.MADD raw 10 1 raw 20 1 raw 30 1 raw 40 1", "CONFIG SET maxmemory 1");
+        assertThat(writer.cli("TS.ALTER", "raw", "RETENTION", "1", "LABELS", "a", "b")).contains("OOM");
+        run(writer, "TS.ALTER raw RETENTION 35", "MULTI", "TS.ALTER raw RETENTION 25", "EXEC");
+        assertThat(writer.cli("EVAL", "return redis.call('TS.ALTER', 'raw', 'RETENTION', 15)", "0")).isEqualTo("OK");
+        run(writer, "TS.DEL raw 40 40", "TS.DELETERULE raw sums");
+        assertThat(writer.ask("TS.RANGE", "raw", "-", "+").items()).hasSize(1);
+    }
+
+    @Test
+    void aUserOfAClusterCanBeDefinedWithoutClusterMode() throws IOException {
+        start();
+        run(writer, "ACL SETUSER dashboard on nopass +timeseries.REFRESHCLUSTER");
+    }
+
+    @Test
     void aBlockedReadWakesForACompactionAndForARemoval() throws IOException {
         start();
         block("TS.READ sums $ BLOCK 0 1");

@@ -1,0 +1,191 @@
+package io.granary.modules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.granary.modules.timeseries.storage.Aggregator;
+import io.granary.resp.Frame;
+import io.granary.slots.command.CallSettings;
+import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.transcript.InProcess;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The aggregate of a compaction bucket keeps the samples that have expired at the source, also on a replica. */
+class ExpiredBucketsTest {
+
+    private static final long NOW_MS = 1_700_000_000_000L;
+    private static final String REFUSAL = "would falsify";
+
+    private final InProcess server = WithModules.server(false, NOW_MS);
+    private final InProcess replica = WithModules.server(false, NOW_MS);
+
+    @BeforeEach
+    void replicate() {
+        server.record();
+        replica.settings(CallSettings.DEFAULT.with(ExpiredKeys.SEEN));
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+        replica.close();
+    }
+
+    private static void create(InProcess on, String key, int retention, String aggregator) {
+        List.of("TS.CREATE %s RETENTION %d".formatted(key, retention), "TS.CREATE %s:rule".formatted(key),
+                "TS.CREATERULE %s %<s:rule AGGREGATION %s 100".formatted(key, aggregator)).forEach(on::prepare);
+    }
+
+    /** The bucket from 100 has 50 samples with the value 1, of which 39 have expired. */
+    private static void fill(InProcess on, String aggregator) {
+        create(on, "raw", 10, aggregator);
+        IntStream.range(100, 150).forEach(timestamp -> on.prepare("TS.ADD raw " + timestamp + " 1"));
+    }
+
+    private static String aggregate(InProcess on) {
+        return on.ask("TS.RANGE raw:rule 100 100 LATEST").items().getFirst().items().getLast().text();
+    }
+
+    private void assertThatReplicaIsEqual() {
+        server.effects().stream().filter(words -> !words.getFirst().matches("MULTI|EXEC"))
+                .forEach(words -> replica.prepare(words.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList()));
+        assertThat(replica.digests(0)).isEqualTo(server.digests(0));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("seeded")
+    void theAcceptedSamplesGiveTheAggregatesOfASeriesWithoutRetention(Aggregator aggregator) {
+        for (long seed : Seeds.of(1, 50)) {
+            Random random = new Random(seed);
+            server.prepare("FLUSHALL");
+            create(server, "raw", 30, aggregator.text());
+            create(server, "all", 0, aggregator.text());
+            int latest = 1000;
+            for (int step = 0; step < 300; step++) {
+                latest += random.nextInt(4);
+                // TWA of a closed bucket depends on whether it was recomputed after a change of the next sample
+                int delayMax = aggregator == Aggregator.TWA ? Math.min(25, latest % 100 + 1) : 25;
+                String request = write(random, random.nextBoolean() ? latest : latest - random.nextInt(delayMax));
+                Frame reply = server.ask(request.formatted("raw"));
+                if (!(reply instanceof Frame.Array(var items) ? items.getFirst() : reply).isError()) {
+                    server.prepare(request.formatted("all"));
+                } else if (aggregator.counts() || aggregator == Aggregator.SUM || aggregator == Aggregator.LAST) {
+                    assertThat(reply.toString()).as("seed %d", seed).doesNotContain(REFUSAL);
+                }
+            }
+            assertThatAggregatesAreEqual(aggregator, seed);
+            assertThatReplicaIsEqual();
+        }
+    }
+
+    private static String write(Random random, int timestamp) {
+        String value = random.nextInt(10) == 0 ? "nan" : Integer.toString(random.nextInt(20));
+        return switch (random.nextInt(6)) {
+            case 0 -> "TS.INCRBY %s 2 TIMESTAMP " + timestamp;
+            case 1 -> "TS.MADD %s " + timestamp + " " + value;
+            default -> "TS.ADD %s " + timestamp + " " + value + " ON_DUPLICATE " + List.of("LAST", "SUM", "MIN").get(random.nextInt(3));
+        };
+    }
+
+    private void assertThatAggregatesAreEqual(Aggregator aggregator, long seed) {
+        // a recomputed bucket without NaN keeps its earlier count, so the source is the oracle for counts
+        String oracle = aggregator.counts() ? "TS.RANGE all - + AGGREGATION " + aggregator.text() + " 100" : "TS.RANGE all:rule - + LATEST";
+        List<Frame> expected = server.ask(oracle).items();
+        assertThat(expected).hasSizeGreaterThan(2);
+        for (Frame row : expected) {
+            String bucket = row.items().getFirst().text();
+            Frame found = server.ask("TS.RANGE raw:rule %s %<s LATEST".formatted(bucket)).items().getFirst();
+            assertThat(Double.parseDouble(found.items().getLast().text())).as("seed %d, bucket %s", seed, bucket)
+                    .isCloseTo(Double.parseDouble(row.items().getLast().text()), within(1e-6));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_7_0", "V0_8_0"})
+    void aSumIsCorrectedInAnOpenAndInAClosedBucket(FeatureLevel ofReplica) {
+        server.replicaLevel(ofReplica);
+        fill(server, "sum");
+        server.prepare("TS.ADD raw 149 1 ON_DUPLICATE SUM");
+        assertThat(aggregate(server)).isEqualTo("51");
+        List.of("TS.ADD raw 200 1", "TS.MADD raw 195 4").forEach(server::prepare);
+        assertThat(aggregate(server)).isEqualTo("55");
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void aLongSeriesIsNotSentWholeToAnOlderReplica() {
+        server.replicaLevel(FeatureLevel.V0_7_0);
+        fill(server, "sum");
+        server.prepare("TS.ALTER raw LABELS text " + "x".repeat(300_000));
+        assertThat(server.ask("TS.INCRBY raw 1 TIMESTAMP 149").text()).contains("feature level");
+        assertThat(aggregate(server)).isEqualTo("50");
+    }
+
+    @Test
+    void anOpenAverageIsCorrectedAndAClosedOneOnlyAcceptsARetry() {
+        fill(server, "avg");
+        server.prepare("TS.ADD raw 199 52");
+        server.prepare("TS.ADD raw 199 103 ON_DUPLICATE LAST");
+        server.prepare("TS.ADD raw 200 1");
+        assertThat(server.ask("TS.ADD raw 195 4").text()).contains(REFUSAL);
+        assertThat(server.ask("TS.RANGE raw 195 195").items()).isEmpty();
+        server.prepare("TS.ADD raw 199 103 ON_DUPLICATE LAST");
+        assertThat(aggregate(server)).isEqualTo("3");
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void anOutlierThatHasSwallowedTheSumCannotBeReplaced() {
+        fill(server, "sum");
+        server.prepare("TS.ADD raw 150 1e20");
+        assertThat(server.ask("TS.ADD raw 150 1 ON_DUPLICATE LAST").text()).contains(REFUSAL);
+    }
+
+    @Test
+    void aLongerRetentionDoesNotHideThatSamplesHaveExpired() {
+        fill(server, "sum");
+        List.of("TS.ALTER raw RETENTION 0", "TS.ADD raw 149 1 ON_DUPLICATE SUM").forEach(server::prepare);
+        assertThat(aggregate(server)).isEqualTo("51");
+        assertThat(server.ask("TS.DEL raw 145 145").text()).contains("beyond the series retention");
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void aBucketThatIsOlderThanItsRuleIsRecomputed() {
+        server.prepare("TS.CREATE raw");
+        server.prepare("TS.MADD" + IntStream.range(100, 110).mapToObj(i -> " raw " + i + " 1").collect(Collectors.joining()));
+        List.of("TS.CREATE raw:rule", "TS.CREATERULE raw raw:rule AGGREGATION sum 100", "TS.ADD raw 120 1", "TS.ADD raw 115 1")
+                .forEach(server::prepare);
+        assertThat(aggregate(server)).isEqualTo("12");
+    }
+
+    @Test
+    void aDeletionDoesNotRecomputeABucketWithExpiredSamples() {
+        fill(server, "sum");
+        assertThat(server.ask("TS.DEL raw 300 400").text()).isEqualTo("0");
+        List.of("TS.ADD raw 199 1", "TS.ADD raw 200 1").forEach(server::prepare);
+        assertThat(server.ask("TS.DEL raw 200 +").text()).contains("beyond the series retention");
+        assertThat(aggregate(server)).isEqualTo("51");
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void theStreamOfAnOlderPrimaryGivesTheDataOfThatPrimary() {
+        fill(replica, "sum");
+        replica.prepare("TS.ADD raw 149 1 ON_DUPLICATE SUM");
+        assertThat(aggregate(replica)).isEqualTo("12");
+    }
+}
