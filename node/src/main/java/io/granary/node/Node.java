@@ -29,6 +29,8 @@ import io.granary.node.metrics.SlowLog;
 import io.granary.node.network.ClientListener;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.ProtectedMode;
+import io.granary.node.process.Grant;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -256,7 +258,8 @@ public final class Node implements Server {
     /** See {@link io.granary.slots.keyspace.JavaHeap.Budget}. */
     private boolean refusesHeap(long bytes, boolean ofClient) {
         ClientSession running = clients.registry().running();
-        return (ofClient || running != null && !running.trusted()) && condition.budget().refuses(bytes);
+        return (ofClient || (running != null && !running.trusted()))
+                && condition.budget().request(MemoryConsumer.REQUEST, bytes) != Grant.NOW;
     }
 
     private @Nullable Spill spillIfShort(long bytes) {

@@ -10,8 +10,9 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.command.CommandException;
@@ -54,7 +55,7 @@ public final class MemoryGuard implements AutoCloseable {
     /** The memory that a standby needs for a marker in each slot, with the tables of the slots. */
     private static final long MARKER_BYTES = 4 << 20;
 
-    /** The part of {@code maxmemory} that {@link #hasRoomFor} leaves to the writes of clients. */
+    /** The part of {@code maxmemory} that {@link #request} leaves to the writes of clients. */
     private static final long SPARE_DIVISOR = 32;
 
     /** The part of {@code maxmemory} that the next write may need. */
@@ -165,7 +166,7 @@ public final class MemoryGuard implements AutoCloseable {
         if (!budget.isLimited() && ceiling.bytes() == Long.MAX_VALUE) {
             return;
         }
-        if (budget.recount().reaches(MemoryPressure.LOW)) {
+        if (budget.recount().stops(MemoryConsumer.SPARE)) {
             for (int i = 0; i < FREEING_STEPS && keyspace.freeFlushed(); i++) {
                 // housekeeping alone frees more slowly than clients write
             }
@@ -398,14 +399,20 @@ public final class MemoryGuard implements AutoCloseable {
                 && keyspace.usedMemory() - dataBytesMax() <= effectiveLimit() / BLESSED_DIVISOR + MARKER_BYTES;
     }
 
-    /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
-    public boolean hasRoomFor(long bytes) {
-        return bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR && !ceiling.staysClosed();
+    /**
+     * Decides whether the dataset may grow by so many bytes. They fit now if they leave some memory for the writes of clients, and later if
+     * this node is a cache that can hold them in the place of other keys.
+     */
+    public Grant request(long bytes) {
+        if (bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR && !ceiling.staysClosed()) {
+            return Grant.NOW;
+        }
+        return isCache() && bytes < lowerLimit() ? Grant.LATER : Grant.NEVER;
     }
 
-    /** Whether this node is a cache that could hold so many bytes in the place of other keys. */
-    public boolean mayEvictFor(long bytes) {
-        return isCache() && bytes < lowerLimit();
+    /** Whether the dataset may grow by so many bytes now. */
+    public boolean hasRoomFor(long bytes) {
+        return request(bytes) == Grant.NOW;
     }
 
     /** Whether this node is a cache above its limit that may not evict at the moment. */

@@ -178,11 +178,6 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         return services.condition().paused() ? null : services.memory().refusal();
     }
 
-    /** Whether the process has memory for temporary buffers of this size. */
-    public boolean hasMemoryForBuffers(long bytes) {
-        return requestMemory(MemoryConsumer.BACKGROUND, bytes) == Grant.NOW;
-    }
-
     /** Decides whether the process has memory for temporary buffers of this size. */
     public Grant requestMemory(MemoryConsumer consumer, long bytes) {
         return services.condition().budget().request(consumer, bytes);

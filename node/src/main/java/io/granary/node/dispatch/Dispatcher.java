@@ -11,7 +11,7 @@ import io.granary.node.client.WriteLease;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.metrics.SlotCounts;
-import io.granary.node.process.MemoryPressure;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
@@ -445,7 +445,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     }
 
     private boolean isTimeToFlush(long replyBytes) {
-        return replyBytes > REPLY_BYTES_BEFORE_FLUSH || services.condition().budget().pressure().reaches(MemoryPressure.LOW);
+        return replyBytes > REPLY_BYTES_BEFORE_FLUSH || services.condition().budget().pressure().stops(MemoryConsumer.SPARE);
     }
 
     /** Whether the next request may run at once. If the client has had its turn, its requests continue after those of other clients. */

@@ -135,11 +135,6 @@ public final class MemoryBudget {
         return grant;
     }
 
-    /** Whether a {@link MemoryConsumer#REQUEST} does not get so many bytes now. */
-    public boolean refuses(long bytes) {
-        return request(MemoryConsumer.REQUEST, bytes) != Grant.NOW;
-    }
-
     /**
      * Decides whether a {@link MemoryConsumer#BACKLOG} may keep the bytes that it holds. The answer is {@link Grant#LATER} while a claim is
      * ending the shortage, or while a larger backlog has to go first.

@@ -18,11 +18,6 @@ public enum MemoryPressure {
         this.freeQuarters = freeQuarters;
     }
 
-    /** Whether this level is the given one, or a higher one. */
-    public boolean reaches(MemoryPressure level) {
-        return compareTo(level) >= 0;
-    }
-
     /** Whether a consumer gets no memory at this level. */
     public boolean stops(MemoryConsumer consumer) {
         return freeQuarters <= consumer.freeQuarters;

@@ -6,7 +6,9 @@ import io.granary.node.client.DeferredCommand;
 import io.granary.node.client.Suspension;
 import io.granary.node.fault.Faults;
 import io.granary.node.process.Claimant;
+import io.granary.node.process.Grant;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
@@ -45,7 +47,11 @@ public final class LaterReplies {
 
         @Override
         public boolean refuses(Use use, long bytes) {
-            return use == Use.JAVA_HEAP && budget.refuses(bytes);
+            return switch (use) {
+                case JAVA_HEAP -> budget.request(MemoryConsumer.REQUEST, bytes) != Grant.NOW;
+                case UNCLAIMED -> budget.request(MemoryConsumer.UNCLAIMED, bytes) != Grant.NOW;
+                case DATA, BUFFER -> false;
+            };
         }
     };
 
@@ -189,7 +195,7 @@ public final class LaterReplies {
 
     /** Writes into a buffer, which the caller releases. The writer gets a {@link CommandException} if the memory runs out. */
     public ByteBuf write(Consumer<ReplyWriter> writer) {
-        return write(writer, bytes -> !budget.refuses(bytes));
+        return write(writer, bytes -> budget.request(MemoryConsumer.REQUEST, bytes) == Grant.NOW);
     }
 
     /** As {@link #write(Consumer)}, on a thread that holds no lock of a slot, and so can wait while a cache evicts keys. */

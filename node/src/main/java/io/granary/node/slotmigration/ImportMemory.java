@@ -41,18 +41,18 @@ final class ImportMemory implements AutoCloseable {
 
     /** Whether a cache would evict all its keys in vain for slots of this size. Other nodes lose nothing by trying. */
     boolean isFutile(long slotBytes) {
-        return guard.isCache() && requestData(slotBytes) == Grant.NEVER;
+        return guard.isCache() && guard.request(slotBytes) == Grant.NEVER;
     }
 
     /** Whether so many bytes of records may be stored. No lock is held. */
     boolean admits(long bytes) {
-        Grant grant = requestData(bytes);
+        Grant grant = guard.request(bytes);
         return grant == Grant.NOW || (grant == Grant.LATER && (guard.refusal() == null || guard.stallsWrites()));
     }
 
     /** Decides on the memory of a long string while its slot is locked. After {@link Grant#LATER}, the stream {@link #waits} for it. */
     Grant allocate(long bytes) {
-        Grant ofData = requestData(bytes);
+        Grant ofData = guard.request(bytes);
         if (ofData == Grant.NEVER || !guard.isCache()) {
             return ofData;
         }
@@ -64,10 +64,6 @@ final class ImportMemory implements AutoCloseable {
             claim = budget.claims().open(bytes, 0, 0, Set.of(), ended);
         }
         return claim == null ? Grant.NEVER : Grant.LATER;
-    }
-
-    private Grant requestData(long bytes) {
-        return guard.hasRoomFor(bytes) ? Grant.NOW : guard.mayEvictFor(bytes) ? Grant.LATER : Grant.NEVER;
     }
 
     @Override

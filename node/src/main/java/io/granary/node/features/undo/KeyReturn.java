@@ -9,6 +9,8 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.process.Grant;
+import io.granary.node.process.MemoryConsumer;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Deadline;
 import io.granary.persistence.rdb.RestoreParts;
@@ -23,6 +25,7 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.types.PackedParts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -271,7 +274,7 @@ final class KeyReturn {
         }
         commands.select(database);
         // the log reads long arguments at the end of the step
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             boolean ran = commands.holdsLease() && commands.inOwnSlot(table.store().slot(), () -> {
                 // SWAPDB may have given the keys another database meanwhile
                 if (table.store().database() == database) {
@@ -331,7 +334,7 @@ final class KeyReturn {
     /** Sends some keys to the owners of their slots. Returns why they have not stored all of them, or an empty text. */
     private String send(DetachedTable table, Pass pass, BackgroundCommands commands, MovedKeys moved) throws IOException {
         SlotStore store = table.store();
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             List<Shipment> shipments = new ArrayList<>();
             List<List<MemorySegment>> requests = new ArrayList<>();
             StripeLock lock = keyspace.lock(store.slot());
@@ -456,7 +459,7 @@ final class KeyReturn {
         if (discardIfUnusable(table, record)) {
             return "";
         }
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             Shipment shipment = shipment(table, record, pass, arena);
             FlushedKey key = shipment.key();
             String missing = commands.missing(
@@ -480,7 +483,7 @@ final class KeyReturn {
         if (commands.memoryRefusal() != null || commands.wouldEvict(key.store().database(), key.name(), key.bytes())) {
             throw new IOException(WOULD_EVICT);
         }
-        if (!commands.hasMemoryForBuffers(key.bytes())) {
+        if (commands.requestMemory(MemoryConsumer.BACKGROUND, key.bytes()) != Grant.NOW) {
             throw new IOException("a copy of the key " + DamagedKeys.shown(key.store(), key.address()) + " does not fit. Add memory");
         }
     }
@@ -510,7 +513,7 @@ final class KeyReturn {
         int database = store.database();
         if (database >= 0 && commands.holdsLease()) {
             commands.select(database);
-            try (Arena arena = Arena.ofConfined()) {
+            try (Arena arena = new GatedArena()) {
                 commands.inOwnSlot(slot, () -> {
                     if (store.database() == database) {
                         reply[0] = runLocked(words, commands, arena);
