@@ -3,7 +3,9 @@ package io.granary.node.keymigration;
 import static io.granary.node.config.Latin1.bytes;
 
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.CollectionLimit;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 record KeyAttributes(byte[] key, List<byte[]> requests, long expiryMs, boolean asking) {
 
     /** The beginnings of the errors of a target that cannot store attributes, because it or one of its replicas is Redis or Valkey. */
-    private static final List<String> UNSUPPORTED = List.of("-ERR unknown command", "-ERR This command needs feature level");
+    private static final List<String> UNSUPPORTED = List.of("ERR unknown command", "ERR This command needs feature level");
 
     /** Returns null if the key has no attributes. The caller holds the lock of the slot. */
     static @Nullable KeyAttributes of(byte[] key, SlotStore store, long record, boolean asking) {
@@ -44,7 +46,7 @@ record KeyAttributes(byte[] key, List<byte[]> requests, long expiryMs, boolean a
         }
     }
 
-    /** Reads the replies to {@link #write}. Returns the error with which the target has refused an attribute that it supports, or null. */
+    /** Reads the replies to {@link #write}. Returns the first error of the target, or null. */
     @Nullable String readRefusal(TargetConnection target, long timeoutMs) throws TransferException {
         String refusal = null;
         for (int i = 0; i < requests.size(); i++) {
@@ -53,11 +55,31 @@ record KeyAttributes(byte[] key, List<byte[]> requests, long expiryMs, boolean a
                 target.readLine(timeoutMs);
             }
             String line = target.readLine(timeoutMs);
-            if (refusal == null && line.startsWith("-") && UNSUPPORTED.stream().noneMatch(line::startsWith)) {
+            if (refusal == null && line.startsWith("-")) {
                 refusal = line.substring(1);
             }
         }
         return refusal;
+    }
+
+    /** Whether the target will never take the attributes that it has refused with this error. */
+    static boolean areUnsupported(String refusal) {
+        return UNSUPPORTED.stream().anyMatch(refusal::startsWith);
+    }
+
+    /** Deletes the copy of the key at the target, which has no unread replies. Returns whether it is gone. */
+    boolean withdraw(TargetConnection target, long timeoutMs) throws TransferException {
+        KeyAttributes removal = new KeyAttributes(key, List.of(RequestEncoder.encode(bytes("DEL"), key)), expiryMs, asking);
+        removal.write(target, timeoutMs);
+        target.flush(timeoutMs);
+        return removal.readRefusal(target, timeoutMs) == null;
+    }
+
+    /** The error for a key whose attributes the target does not support. */
+    TransferException unsupported() {
+        return TransferException.of(Errors.err("the key " + DamagedKeys.shown(MemorySegment.ofArray(key), 0, key.length)
+                + " stays here, because the target or one of its replicas lacks BLESS or LIMIT. "
+                + "To move it without them, run BLESS CLEAR key NO-EVICT and LIMIT key NONE first"));
     }
 
     /** Whether the key has expired, so that the target may no longer have it. */

@@ -402,15 +402,24 @@ final class KeyMigration {
         }
         flushWithWait(true);
         String refused = null;
+        List<KeyAttributes> unsupported = new ArrayList<>();
         for (KeyAttributes each : pending) {
             String line = each.readRefusal(target, transfer.timeoutMs());
             if (line == null || each.hasExpired(services.clock().unixMs())) {
                 arrived.add(each.key());
+            } else if (KeyAttributes.areUnsupported(line)) {
+                unsupported.add(each);
             } else if (refused == null) {
                 refused = line;
             }
         }
         readWait(true);
+        for (KeyAttributes each : unsupported) {
+            unsent = each.unsupported();
+            if (!each.withdraw(target, transfer.timeoutMs()) && refused == null) {
+                refused = "it takes neither BLESS nor LIMIT, and has kept a copy of the key without them";
+            }
+        }
         return refused;
     }
 

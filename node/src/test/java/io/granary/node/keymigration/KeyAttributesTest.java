@@ -91,13 +91,19 @@ class KeyAttributesTest {
     @ParameterizedTest
     @EnumSource(NewerServer.class)
     @Tag("system")
-    void aTargetWithoutTheseCommandsGetsTheKey(NewerServer program) {
+    void aTargetWithoutTheseCommandsGetsOnlyKeysWithoutThem(NewerServer program) {
         try (TestNode source = TestNode.start(); LiveServer target = LiveServer.start(program);
                 Connection here = source.connect(); Connection there = target.connect()) {
             create(here, "key");
+            here.cli("SET", "plain", "value");
 
+            assertThat(migrate(here, target.port(), "KEYS key plain")).contains("\"key\" stays here", "LIMIT key NONE");
+            assertThat(there.cli("KEYS", "*")).isEqualTo("1) \"plain\"");
+            assertThat(attributes(here, "key")).isEqualTo(BOTH);
+
+            here.cli("BLESS", "CLEAR", "key", "NO-EVICT");
+            here.cli("LIMIT", "key", "NONE");
             assertThat(migrate(here, target.port(), "KEYS key")).isEqualTo("OK");
-
             assertThat(there.cli("LLEN", "key")).isEqualTo("(integer) 2");
             assertThat(here.cli("EXISTS", "key")).isEqualTo("(integer) 0");
         }
@@ -105,7 +111,7 @@ class KeyAttributesTest {
 
     @Test
     @Tag("system")
-    void aTargetWhoseReplicaRunsRedisGetsTheKey() {
+    void aTargetWhoseReplicaRunsRedisDoesNotGetTheKey() {
         try (TestNode source = TestNode.start(); TestNode target = TestNode.start("--repl-diskless-sync-delay", "0");
                 LiveServer replica = LiveServer.Kind.REDIS_8.start(); Connection redis = replica.connect();
                 Connection here = source.connect(); Connection there = target.connect()) {
@@ -113,10 +119,10 @@ class KeyAttributesTest {
             await().until(() -> redis.cli("INFO", "replication").contains("master_link_status:up"));
             create(here, "key");
 
-            assertThat(migrate(here, target.port(), "KEYS key")).isEqualTo("OK");
+            assertThat(migrate(here, target.port(), "KEYS key")).contains("stays here");
 
-            assertThat(there.cli("LLEN", "key")).isEqualTo("(integer) 2");
-            assertThat(attributes(there, "key")).isEqualTo(NEITHER);
+            assertThat(there.cli("EXISTS", "key")).isEqualTo("(integer) 0");
+            assertThat(attributes(here, "key")).isEqualTo(BOTH);
         }
     }
 }
