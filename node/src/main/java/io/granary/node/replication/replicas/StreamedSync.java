@@ -1,5 +1,6 @@
 package io.granary.node.replication.replicas;
 
+import io.granary.resp.SnapshotFraming;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
@@ -35,7 +36,7 @@ final class StreamedSync extends FullSync {
             if (!begun) {
                 begun = true;
                 announce();
-                send(ByteBufUtil.writeAscii(bytes.alloc(), "$EOF:" + mark + "\r\n"));
+                send(ByteBufUtil.writeAscii(bytes.alloc(), SnapshotFraming.announcement(mark)));
             }
             awaitRoom();
             send(bytes.retain());

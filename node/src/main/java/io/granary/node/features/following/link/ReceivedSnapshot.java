@@ -4,10 +4,10 @@ import io.granary.node.system.FilterChannel;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.resp.SnapshotFraming;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
@@ -18,8 +18,6 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     private static final int PIECE_BYTES = 256 * 1024;
     private static final int LINE_BYTES_MAX = 4096;
-    private static final String STREAMED = "$EOF:";
-    private static final int MARK_BYTES = 40;
 
     private final Disk disk;
     private final Path file;
@@ -51,10 +49,7 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     // ---- the thread that receives
 
-    /**
-     * Reads the line before the snapshot: its length ({@code $<length>}), or the mark at its end ({@code $EOF:<40 characters>}). Until the
-     * snapshot begins, the upstream sends empty lines.
-     */
+    /** Reads the line before the snapshot. Until the snapshot begins, the upstream sends empty lines. */
     static String announcement(ReadableByteChannel upstream) throws IOException {
         StringBuilder line = new StringBuilder();
         ByteBuffer next = ByteBuffer.allocate(1);
@@ -77,45 +72,16 @@ final class ReceivedSnapshot implements AutoCloseable {
      * @param upstream throws an exception at its end
      */
     void receive(String announcement, ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
-        if (announcement.startsWith(STREAMED) && announcement.length() == STREAMED.length() + MARK_BYTES) {
-            receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), upstream, diskGuard);
-        } else if (announcement.matches("\\$\\d{1,18}")) {
-            expected = Long.parseLong(announcement.substring(1));
-            receiveCounted(upstream, diskGuard);
-        } else {
-            throw new IOException(announcement.startsWith("-") ? announcement.substring(1) : "no snapshot: " + announcement);
+        SnapshotFraming framing = SnapshotFraming.require(announcement);
+        expected = Math.max(0, framing.length());
+        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+        while (!framing.isComplete()) {
+            diskGuard.await(upstream.read(piece.clear().limit(framing.readable(PIECE_BYTES))));
+            framing.accept(piece.flip(), this::append);
         }
         synchronized (this) {
             complete = true;
             notifyAll();
-        }
-    }
-
-    private void receiveCounted(ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
-        while (received < expected) {
-            piece.clear().limit((int) Math.min(PIECE_BYTES, expected - received));
-            diskGuard.await(upstream.read(piece));
-            append(piece.flip());
-        }
-    }
-
-    /** The upstream sends nothing after the mark until it gets an acknowledgement, so the mark is the last thing that arrives. */
-    private void receiveToMark(byte[] mark, ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
-        ByteBuffer end = ByteBuffer.wrap(mark);
-        while (true) {
-            diskGuard.await(upstream.read(piece));
-            int before = piece.position() - MARK_BYTES;
-            if (before >= 0 && piece.slice(before, MARK_BYTES).equals(end)) {
-                append(piece.flip().limit(before));
-                return;
-            }
-            if (before > 0) {
-                append(piece.slice(0, before));
-                piece.flip().position(before);
-                piece.compact();
-            }
         }
     }
 
