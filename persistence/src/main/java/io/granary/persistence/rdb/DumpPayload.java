@@ -69,14 +69,22 @@ public final class DumpPayload {
     public static MemorySegment of(
             Receiver receiver, ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack,
             Arena arena) {
+        Content content = content(receiver, type, encoding, bytes, offset, length);
+        return payload(content.version, content.body, length * 2, pack, arena);
+    }
+
+    /** What precedes the footer of a payload, and the version in that footer. */
+    record Content(int version, Body body) {}
+
+    static Content content(Receiver receiver, ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length) {
         int version = receiver.valkey9 && type == ValueType.HASH ? RdbWriter.VERSION_OF_VALKEY : VERSION_READ_BY_ALL;
         ValueFormat format = ValueFormats.of(type);
         int rdbType = format.rdbType(encoding, version, bytes, offset, length);
-        return payload(version == RdbWriter.VERSION_OF_VALKEY ? version : RdbFormat.versionOf(rdbType), out -> {
+        return new Content(version == RdbWriter.VERSION_OF_VALKEY ? version : RdbFormat.versionOf(rdbType), out -> {
             out.unsignedByte(rdbType);
             out.dialect(receiver.dialect);
             format.write(rdbType, encoding, bytes, offset, length, out);
-        }, length * 2, pack, arena);
+        });
     }
 
     /** Passes the parts of a large value to a visitor. Each part is a listpack that begins at offset 0. */
@@ -119,12 +127,16 @@ public final class DumpPayload {
             long end = value.length();
             MemorySegment payload = arena.allocate(end + FOOTER_BYTES);
             MemorySegment.copy(value.segment(), 0, payload, 0, end);
-            payload.set(SHORT, end, (short) version);
-            payload.set(LONG, end + Short.BYTES, Crc64.update(0, payload, 0, end + Short.BYTES));
+            writeFooter(payload, end, version);
             return payload;
         } catch (IOException e) {
             throw unexpected(e);
         }
+    }
+
+    static void writeFooter(MemorySegment payload, long end, int version) {
+        payload.set(SHORT, end, (short) version);
+        payload.set(LONG, end + Short.BYTES, Crc64.update(0, payload, 0, end + Short.BYTES));
     }
 
     private static UncheckedIOException unexpected(IOException e) {

@@ -7,9 +7,11 @@ import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.loader.SideState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -56,8 +58,11 @@ public final class ClusterCopy {
         MemoryCheck memory = MemoryCheck.of(target, target.primaries(), access,
                 "The new cluster runs, and " + target.command("restore", folder + " --replace --ignore-maxmemory") + " lets it evict keys");
         Restoration restoration = new Restoration(target, access, KeyChoice.ALL, PresentKeys.REPLACED, memory);
-        restoration.prepare(parts, saved);
-        restoration.run(parts);
+        try (restoration) {
+            // the copy is for trials, and its source keeps running, so a loss is only reported
+            restoration.prepare(parts, saved, EnumSet.allOf(SideState.class), problems);
+            restoration.run(parts);
+        }
         restoration.closedServers().forEach(problems);
         restoration.refusals().named().forEach(problems);
         restoration.losses().forEach(problems);

@@ -1,12 +1,12 @@
 package io.granary.tools.backup;
 
 import io.granary.persistence.rdb.RdbEntry;
-import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.files.MemoryForecast;
+import io.granary.tools.loader.TargetDatabase;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -35,10 +35,9 @@ final class KeyCensus implements RdbVisitor {
         this.demand = demand;
     }
 
-    /** Adds the chosen keys of a file. */
-    void add(RdbReader file, KeyChoice chosen) throws IOException {
+    /** Selects the keys that count in the next file. */
+    void choose(KeyChoice chosen) {
         choice = chosen;
-        file.read(this);
     }
 
     /** The share of the demand that the keys take at least. */
@@ -53,7 +52,7 @@ final class KeyCensus implements RdbVisitor {
             byte[] key = choice.renamed(former);
             int database = choice.database(entry.database());
             long bytes = bytes(key, read(entry));
-            demand.add(owners[KeyChoice.slot(database, key)].address(), KeyChoice.forClients(database), key, bytes);
+            demand.add(owners[KeyChoice.slot(database, key)].address(), TargetDatabase.inFile(database).index(), key, bytes);
             allBytes += bytes;
             leastBytes += (bytes - KEY_BYTES) * (entry.value().type() == ValueType.STRING ? 1 : CERTAIN_OF_COLLECTION);
         }
@@ -77,7 +76,7 @@ final class KeyCensus implements RdbVisitor {
     }
 
     /** About how much memory a key takes. */
-    static long bytes(byte[] key, long valueLength) {
+    private static long bytes(byte[] key, long valueLength) {
         return KEY_BYTES + key.length + valueLength;
     }
 

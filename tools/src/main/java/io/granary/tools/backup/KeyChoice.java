@@ -76,15 +76,6 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, boolean keep
         return StandaloneDatabases.isInFile(database) ? StandaloneDatabases.slotOf(StandaloneDatabases.fromFile(database)) : Slot.of(key);
     }
 
-    /** The number with which clients select a database that has this number in RDBs. */
-    static int forClients(int database) {
-        if (!StandaloneDatabases.isInFile(database)) {
-            return database;
-        }
-        int index = StandaloneDatabases.fromFile(database);
-        return index - StandaloneDatabases.firstOfServer(StandaloneDatabases.serverOf(index));
-    }
-
     byte[] renamed(byte[] key) {
         return prefix.isEmpty() ? key : Bytes.concat(bytes(prefix), key);
     }

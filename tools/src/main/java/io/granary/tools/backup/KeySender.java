@@ -1,74 +1,78 @@
 package io.granary.tools.backup;
 
 import io.granary.persistence.rdb.LimitField;
+import io.granary.persistence.rdb.PayloadWriter;
 import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RdbVisitor;
-import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.resp.Frame.ErrorFrame;
+import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.tools.client.Access;
-import io.granary.tools.client.Connection;
-import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.MemoryCheck;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
+import io.granary.tools.loader.KeyLoader;
+import io.granary.tools.loader.LoadedKey;
+import io.granary.tools.loader.NoDatabaseException;
+import io.granary.tools.loader.Refusals;
+import io.granary.tools.loader.SideState;
+import io.granary.tools.loader.TargetDatabase;
+import io.granary.tools.loader.TargetNodes;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the keys of an RDB to the owners of their slots, and its functions to all primaries. */
-final class KeySender implements RdbVisitor, AutoCloseable {
-
-    /** The node and the database that receive a key. */
-    private record Destination(NodeReport owner, int database) {}
+/** Passes the keys of an RDB to a {@link KeyLoader}, and its functions to all primaries. */
+final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
 
     /** Ends the reading of a file because another one has failed. It is no reason to tell the operator. */
     static final class GivenUp extends IOException {
         private static final long serialVersionUID = 1;
     }
 
-    private final NodeReport[] owners;
+    private final TargetNodes nodes;
+    private final KeyLoader loader;
     private final KeyChoice choice;
     private final RepeatedNames names;
     private final LibraryLoader libraries;
-    private final Access access;
     private final PresentKeys present;
     private final Refusals refusals;
-    private final MemoryCheck memory;
     private final StopSign stop;
     private final LongConsumer sent;
-    private final Map<Destination, Outbox> outboxes = new LinkedHashMap<>();
-    private final Set<Destination> missing = new HashSet<>();
+    private final Set<Integer> missingDatabases = new HashSet<>();
     private final Set<Integer> standaloneServers = new HashSet<>();
+    private final Set<SideState> lost = EnumSet.noneOf(SideState.class);
     private final long nowMs = System.currentTimeMillis();
     private long expired;
-    /** The name in the RDB of the key that was read last; null if it is not restored. */
-    private byte @Nullable [] latest;
+    /** The keys that have arrived since the last report. */
+    private long arrived;
+    /** The key that was read last; null if it is not restored. */
+    private @Nullable LoadedKey latest;
+    /** Its name in the RDB. */
+    private byte[] latestName = {};
 
     /**
-     * @param owners the owner of each slot
+     * @param nodes is closed with this object
      * @param names has visited the RDB
      * @param refusals gets the keys that a node does not take
      * @param sent called repeatedly with the number of keys written
      */
     KeySender(
-            NodeReport[] owners, KeyChoice choice, RepeatedNames names, LibraryLoader libraries, Access access, PresentKeys present,
-            Refusals refusals, MemoryCheck memory, StopSign stop, LongConsumer sent) {
+            TargetNodes nodes, KeyChoice choice, RepeatedNames names, LibraryLoader libraries, PresentKeys present, Refusals refusals,
+            MemoryCheck memory, StopSign stop, LongConsumer sent) {
         this.libraries = libraries;
-        this.owners = owners;
+        this.nodes = nodes;
         this.choice = choice;
         this.names = names;
-        this.access = access;
         this.present = present;
         this.refusals = refusals;
-        this.memory = memory;
         this.stop = stop;
         this.sent = sent;
+        loader = new KeyLoader(nodes, memory, true, this);
     }
 
     @Override
@@ -86,17 +90,35 @@ final class KeySender implements RdbVisitor, AutoCloseable {
             expired++;
             return;
         }
-        byte[] key = misplaced ? names.newName(choice.renamed(former)) : choice.renamed(former);
+        LoadedKey key = new LoadedKey(misplaced ? names.newName(choice.renamed(former)) : choice.renamed(former), entry);
+        key.replaces(present == PresentKeys.REPLACED);
+        choice.adapt(entry.value());
         int database = choice.database(entry.database());
-        Outbox outbox = outbox(database, key);
-        if (outbox == null) {
-            refusals.add(key, "the cluster has no database " + database + " (cluster-databases); a standalone server has 16 databases");
+        if (missingDatabases.contains(database) || !load(TargetDatabase.inFile(database), key, entry.value())) {
+            missingDatabases.add(database);
+            refusals.add(key.name(),
+                    "the cluster has no database " + database + " (cluster-databases); a standalone server has 16 databases");
             return;
         }
-        choice.adapt(entry.value());
-        outbox.add(key, entry);
-        sendIfFull(outbox);
-        latest = former;
+        latest = key;
+        latestName = former;
+    }
+
+    /** Returns false if the cluster does not have the database. */
+    private boolean load(TargetDatabase database, LoadedKey key, RdbValue value) throws IOException {
+        try {
+            loader.load(database, key, value);
+        } catch (NoDatabaseException _) {
+            return false;
+        }
+        if (!database.isSharded()) {
+            standaloneServers.add(database.standaloneServer());
+        }
+        if (value.type() == ValueType.SORTED_SET && !nodes.owner(database, key.name()).isGranary()
+                && PayloadWriter.encodingOf(value).expires()) {
+            refusals.withoutExpiries(key.name());
+        }
+        return true;
     }
 
     @Override
@@ -121,19 +143,8 @@ final class KeySender implements RdbVisitor, AutoCloseable {
             return;
         }
         byte[] former = Arrays.copyOfRange(value.toArray(), (int) field.keyOffset(), (int) value.length());
-        if (Arrays.equals(former, latest)) {
-            byte[] key = choice.renamed(former);
-            Outbox outbox = outbox(choice.database(field.database()), key);
-            if (outbox != null) {
-                outbox.add(key, field.limit());
-                sendIfFull(outbox);
-            }
-        }
-    }
-
-    private void sendIfFull(Outbox outbox) throws IOException {
-        if (outbox.isFull()) {
-            sent.accept(outbox.send());
+        if (latest != null && Arrays.equals(former, latestName)) {
+            latest.limit(field.limit());
         }
     }
 
@@ -144,56 +155,53 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         }
     }
 
-    /** Returns null if the owner of the key does not have the database. */
-    private @Nullable Outbox outbox(int database, byte[] key) throws IOException {
-        Destination destination = new Destination(owners[KeyChoice.slot(database, key)], database);
-        Outbox outbox = outboxes.get(destination);
-        if (outbox == null && !missing.contains(destination)) {
-            Connection connection = Connection.open(destination.owner().address(), access);
-            try {
-                if (select(connection, destination)) {
-                    outbox = new Outbox(connection, destination.owner(), KeyChoice.forClients(database), present, refusals, memory);
-                    outboxes.put(destination, outbox);
-                } else {
-                    missing.add(destination);
-                }
-            } finally {
-                if (outbox == null) {
-                    connection.close();
-                }
-            }
-        }
-        return outbox;
+    // ---- the replies
+
+    @Override
+    public void arrived(LoadedKey key) {
+        arrived++;
     }
 
-    private boolean select(Connection connection, Destination destination) throws IOException {
-        if (StandaloneDatabases.isInFile(destination.database())) {
-            int server = StandaloneDatabases.serverOf(StandaloneDatabases.fromFile(destination.database()));
-            try {
-                connection.useStandaloneServer(server, access);
-                connection.call("SELECT", KeyChoice.forClients(destination.database()));
-            } catch (ErrorReply refused) {
-                throw new IOException("the backup has keys of a standalone server, and node " + destination.owner().address()
-                        + " does not serve it: " + refused.getMessage(), refused);
-            }
-            standaloneServers.add(server);
-            return true;
+    /** An interrupted restoration may have written the key. */
+    @Override
+    public boolean accepts(LoadedKey key, KeyLoader.PresentValue value) throws KeyExistsException {
+        if (present != PresentKeys.KEPT) {
+            throw new KeyExistsException(Refusals.text(key.name(), Errors.BUSY_KEY.text()));
         }
-        try {
-            return destination.database() == 0 || connection.call("SELECT", destination.database()) != null;
-        } catch (ErrorReply refused) {
-            if (!refused.says(ErrorText.NO_SUCH_DATABASE)) {
-                throw new IOException("node " + destination.owner().address() + ": " + refused.getMessage(), refused);
-            }
-            return false;
-        }
+        return true;
     }
 
-    /** Sends all waiting commands. */
+    @Override
+    public void refused(LoadedKey key, ErrorFrame error) throws IOException {
+        refusals.value(key.name(), error.message());
+    }
+
+    @Override
+    public void tooLong(LoadedKey key) {
+        refusals.add(key.name(), "its value is longer than proto-max-bulk-len");
+    }
+
+    @Override
+    public boolean goesWithout(LoadedKey key, SideState attribute, ErrorFrame error) {
+        lost.add(attribute);
+        refusals.note(key.name(), error.message());
+        return true;
+    }
+
+    @Override
+    public void batchEnded() {
+        sent.accept(arrived);
+        arrived = 0;
+    }
+
+    /** Waits for the replies to all keys. */
     void flush() throws IOException {
-        for (Outbox outbox : outboxes.values()) {
-            sent.accept(outbox.send());
-        }
+        loader.flush();
+    }
+
+    /** The attributes that some keys have lost. */
+    Set<SideState> lost() {
+        return lost;
     }
 
     /** The standalone servers that have got keys, counted from 0. */
@@ -207,8 +215,8 @@ final class KeySender implements RdbVisitor, AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Outbox outbox : outboxes.values()) {
-            outbox.close();
+        try (nodes) {
+            loader.close();
         }
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the {@linkplain MisplacedKeys misplaced keys} of an RDB, so that they do not take the names of real keys. It first visits the whole
- * file, and is then asked for each key in the same order. It keeps a hash of each suspect name outside the heap. For one thread.
+ * file, and is then asked for each key in the same order. It keeps a hash of each suspect name outside the heap. Not thread-safe.
  */
 final class RepeatedNames implements RdbVisitor, AutoCloseable {
 
@@ -24,7 +24,7 @@ final class RepeatedNames implements RdbVisitor, AutoCloseable {
 
     private final MisplacedKeys misplaced = new MisplacedKeys();
     private final KeyHash hashes;
-    private Arena arena = Arena.ofConfined();
+    private Arena arena = Arena.ofShared();
 
     /** A hash table. An entry has the number of the real key in the file, counted from 1, and the hash of its name. */
     private MemorySegment table = arena.allocate((long) ENTRIES_FIRST * ENTRY_BYTES, Long.BYTES);
@@ -107,7 +107,7 @@ final class RepeatedNames implements RdbVisitor, AutoCloseable {
     private void grow() {
         MemorySegment full = table;
         try (Arena _ = arena) {
-            arena = Arena.ofConfined();
+            arena = Arena.ofShared();
             table = arena.allocate(2 * full.byteSize(), Long.BYTES);
             for (long at = 0; at < full.byteSize(); at += ENTRY_BYTES) {
                 if (full.get(LONG, at) != FREE) {

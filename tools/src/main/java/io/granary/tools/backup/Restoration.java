@@ -3,6 +3,7 @@ package io.granary.tools.backup;
 import io.granary.node.shared.SavedState;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -12,6 +13,10 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.Together;
+import io.granary.tools.loader.Refusals;
+import io.granary.tools.loader.SideState;
+import io.granary.tools.loader.SideStateCheck;
+import io.granary.tools.loader.TargetNodes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -24,13 +29,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * Writes RDBs into a cluster. Each key goes to the owner of its slot, even if the slots were distributed differently at the
  * time of the backup.
  */
-public final class Restoration {
+public final class Restoration implements AutoCloseable {
 
     /** The owner of each slot. */
     private final NodeReport[] owners = new NodeReport[Slot.COUNT];
@@ -47,6 +53,9 @@ public final class Restoration {
     private final Map<Path, Long> read = new ConcurrentHashMap<>();
     private final Refusals refusals = new Refusals();
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
+    private final Set<SideState> lost = new ConcurrentSkipListSet<>();
+    /** The names of the files that {@link #prepare} has read, so that each file is read only twice. */
+    private final Map<Path, RepeatedNames> prepared = new ConcurrentHashMap<>();
     private final StopSign stop = new StopSign();
     private volatile long bytesInAll;
 
@@ -65,26 +74,46 @@ public final class Restoration {
     }
 
     /**
-     * Requires that the chosen keys fit into the memory of their owners, and then sets up their compression. If an owner has a limit, this
-     * method reads all files.
+     * Reads all files, and requires that the side state of the chosen keys can follow them, and that they fit into the memory of their
+     * owners. Then sets up their compression.
      *
-     * @param shared the settings that the cluster gets after the keys
+     * @param shared the settings and indexes that the cluster gets after the keys
+     * @param leftOut as for a {@link SideStateCheck}
+     * @param warning as for {@link SideStateCheck#require}
      */
-    public void prepare(List<Backup.Part> parts, SavedState shared) throws IOException {
+    public void prepare(List<Backup.Part> parts, SavedState shared, Set<SideState> leftOut, Consumer<String> warning) throws IOException {
         memory.expectGroups(shared.settings().getOrDefault("memory-group", ""));
         compression.plan(shared, present == PresentKeys.REPLACED);
-        if (memory.applies()) {
-            Demand demand = memory.newDemand();
-            KeyCensus census = new KeyCensus(owners, demand, memory.anyCompresses());
+        Demand demand = memory.newDemand();
+        KeyCensus census = new KeyCensus(owners, demand, memory.anyCompresses());
+        try (TargetNodes nodes = new TargetNodes(survey, access)) {
+            SideStateCheck check = new SideStateCheck(nodes, leftOut);
             for (Backup.Part part : parts) {
-                read(part.file(), reader -> census.add(reader, choice.within(part.slots())));
+                inspect(part, check, census);
             }
+            if (!shared.indexes().isEmpty() && check.indexes(choice.standaloneServer()) == null) {
+                check.found(SideState.INDEXES, "the backup has search indexes, and the cluster does not answer FT._LIST");
+            }
+            check.require(warning);
+        }
+        if (memory.applies()) {
             memory.requireRoom(demand, census.certainShare(),
                     () -> Math.min(census.compressedShare(), census.certainShare() * CompressionRestoration.certainShare(parts)),
                     present != PresentKeys.REFUSED);
         }
         // a dictionary also contains pieces of the keys that are not chosen
         compression.run(choice.includesSharedState() ? parts : List.of());
+    }
+
+    private void inspect(Backup.Part part, SideStateCheck check, KeyCensus census) throws IOException {
+        RepeatedNames names = new RepeatedNames();
+        // a file may be listed twice
+        try (RepeatedNames _ = prepared.put(part.file(), names)) {
+            KeyChoice chosen = choice.within(part.slots());
+            census.choose(chosen);
+            RdbVisitor visitor = new FileSideState(chosen, check, memory.applies() ? List.of(names, census) : List.of(names));
+            read(part.file(), reader -> reader.read(visitor));
+        }
     }
 
     /**
@@ -145,8 +174,11 @@ public final class Restoration {
     }
 
     private void read(Path file, KeyChoice chosen, PresentKeys others) throws IOException {
-        try (RepeatedNames names = new RepeatedNames()) {
-            read(file, reader -> reader.read(names));
+        RepeatedNames known = prepared.remove(file);
+        try (RepeatedNames names = known == null ? new RepeatedNames() : known) {
+            if (known == null) {
+                read(file, reader -> reader.read(names));
+            }
             send(file, chosen, names, others);
             String warning = names.warning();
             if (warning != null) {
@@ -157,11 +189,12 @@ public final class Restoration {
 
     private void send(Path file, KeyChoice chosen, RepeatedNames names, PresentKeys others) throws IOException {
         read(file, reader -> {
-            try (KeySender sender = new KeySender(
-                    owners, chosen, names, libraries, access, others, refusals, memory, stop, sent -> written(file, reader, sent))) {
+            try (KeySender sender = new KeySender(new TargetNodes(survey, access), chosen, names, libraries, others, refusals, memory, stop,
+                    sent -> written(file, reader, sent))) {
                 reader.read(sender);
                 sender.flush();
                 expired.addAndGet(sender.expired());
+                lost.addAll(sender.lost());
                 standaloneServers.addAll(sender.standaloneServers());
             } catch (KeySender.GivenUp _) {
                 // the task that has failed throws the reason
@@ -208,5 +241,16 @@ public final class Restoration {
     /** Libraries of functions that were loaded. */
     public int libraries() {
         return libraries.count();
+    }
+
+    /** The attributes that a node has refused for some keys. */
+    public Set<SideState> lost() {
+        return lost;
+    }
+
+    @Override
+    public void close() {
+        prepared.values().forEach(RepeatedNames::close);
+        prepared.clear();
     }
 }

@@ -50,6 +50,7 @@ public final class SharedRestoration {
     private final List<String> present = new ArrayList<>();
     private final List<String> logins = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
+    private boolean lacksIndexes;
 
     /**
      * @param replace whether to replace users and settings of the cluster
@@ -66,6 +67,7 @@ public final class SharedRestoration {
         List<Address> nodes = cluster.answeringAddresses();
         if (!((saved.indexes().isEmpty() && saved.dictionaries().isEmpty()) || nodes.isEmpty())) {
             restoreIndexes(cluster, access);
+            lacksIndexes = !problems.isEmpty();
         }
         SharedReading reading = SharedReading.of(nodes, access);
         SavedState known = reading.state();
@@ -234,6 +236,11 @@ public final class SharedRestoration {
     /** The users with which the nodes or this tool log in, and their roles, if the backup has other rules for them. */
     public List<String> logins() {
         return logins;
+    }
+
+    /** Whether some of the {@link #problems} concern search indexes. */
+    public boolean lacksIndexes() {
+        return lacksIndexes;
     }
 
     /** What could not be restored, and why. */

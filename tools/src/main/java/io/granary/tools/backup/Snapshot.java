@@ -1,7 +1,8 @@
 package io.granary.tools.backup;
 
 import io.granary.tools.client.Access;
-import io.granary.tools.client.SyncConnection;
+import io.granary.tools.client.Connection;
+import io.granary.tools.client.ReplicaProtocol;
 import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,17 +14,17 @@ import java.io.OutputStream;
 final class Snapshot implements AutoCloseable {
 
     private final NodeReport primary;
-    private final SyncConnection connection;
+    private final Connection connection;
     private String announcement = "";
     private long begunNanos;
 
     Snapshot(NodeReport primary, Access access) throws IOException {
         this.primary = primary;
-        connection = new SyncConnection(primary.address(), access);
+        connection = Connection.open(primary.address(), access);
         try {
             connection.ask("REPLCONF", "capa", "eof");
             connection.ask("REPLCONF", "rdb-only", "1");
-            connection.acceptCompressedSnapshot();
+            ReplicaProtocol.acceptCompressedSnapshot(connection);
         } catch (IOException e) {
             connection.close();
             throw e;
@@ -36,7 +37,7 @@ final class Snapshot implements AutoCloseable {
 
     /** Asks the primary to begin, and returns at once. */
     void request() throws IOException {
-        connection.say("SYNC");
+        connection.send("SYNC");
     }
 
     /** Waits until the primary has begun. From then on, changes of its data are not in the snapshot. */
@@ -55,7 +56,7 @@ final class Snapshot implements AutoCloseable {
 
     /** Writes the RDB and returns its length. */
     long writeTo(OutputStream out) throws IOException {
-        return connection.copySnapshot(announcement, out);
+        return ReplicaProtocol.copySnapshot(connection, announcement, out);
     }
 
     @Override

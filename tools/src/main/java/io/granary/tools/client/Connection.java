@@ -3,45 +3,41 @@ package io.granary.tools.client;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.RequestWriter;
-import java.io.BufferedOutputStream;
+import io.granary.slots.packed.NativeBytes;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.net.Socket;
-import java.nio.channels.Channels;
-import java.nio.channels.WritableByteChannel;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
-/** A blocking connection to one node. It sends a command and waits for the reply. For one thread. */
+/**
+ * The blocking connection of the tools to one node. A reply is read either as a frame, or piece by piece if it may be larger than the heap,
+ * such as a snapshot or the payload of a key. For one thread, except for {@link #say} and {@link #close}.
+ */
 public final class Connection implements AutoCloseable {
 
-    private static final int BUFFER_BYTES = 16 * 1024;
+    private static final int BUFFER_BYTES = 32 * 1024;
+    private static final int LINE_BYTES_MAX = 64 * 1024;
+    private static final int LINE_END_BYTES = 2;
     private static final long ARGUMENT_BYTES_MAX = 512L << 20;
+    private static final Pattern STRING_HEADER = Pattern.compile("\\$(-1|\\d{1,18})");
 
     private final Socket socket;
-    private final OutputStream out;
-    private final RequestWriter<IOException> writer;
-    private final FrameDecoder decoder = new FrameDecoder();
-    private final byte[] received = new byte[BUFFER_BYTES];
+    private final RequestWriter<IOException> writer = new RequestWriter<>(this::write);
+    private final byte[] queued = new byte[BUFFER_BYTES];
+    private int queuedBytes;
+    /** Its remaining bytes have arrived, but have not been read or passed to the decoder. */
+    private final ByteBuffer received = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
+    private FrameDecoder decoder = new FrameDecoder();
 
-    private Connection(Socket socket) throws IOException {
+    private Connection(Socket socket) {
         this.socket = socket;
-        this.out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
-        WritableByteChannel channel = Channels.newChannel(out);
-        writer = new RequestWriter<>(new RequestWriter.Destination<>() {
-            @Override
-            public void write(MemorySegment bytes) throws IOException {
-                channel.write(bytes.asByteBuffer());
-            }
-
-            @Override
-            public void write(byte[] bytes) throws IOException {
-                out.write(bytes);
-            }
-        });
     }
 
     /**
@@ -89,11 +85,6 @@ public final class Connection implements AutoCloseable {
         return open(address, Access.within(timeoutMs));
     }
 
-    /** For a caller that reads the replies itself. No reply of this object may be pending. */
-    Socket socket() {
-        return socket;
-    }
-
     /** The longest argument that the node accepts: {@code proto-max-bulk-len}. Redis's default if the user may not ask. */
     public long argumentBytesMax() throws IOException {
         try {
@@ -120,23 +111,15 @@ public final class Connection implements AutoCloseable {
         return receive();
     }
 
-    /** An argument that is produced while it is sent, because it may be larger than the heap. */
-    public interface Streamed {
-
-        long length();
-
-        void writeTo(OutputStream out) throws IOException;
-    }
-
     /** Sends a command without waiting for its reply. {@code byte[]} and {@link MemorySegment} arguments are sent unchanged. */
     public void send(Object... command) throws IOException {
         queue(command);
-        out.flush();
+        flush();
     }
 
     /** Sends the commands that were queued, and returns the next replies, of which some may be errors. */
     public List<Frame> answers(int count) throws IOException {
-        out.flush();
+        flush();
         List<Frame> replies = new ArrayList<>(count);
         while (replies.size() < count) {
             replies.add(next());
@@ -152,15 +135,30 @@ public final class Connection implements AutoCloseable {
         writer.begin(command.length);
         for (Object word : command) {
             switch (word) {
-                case Streamed content -> {
-                    writer.beginArgument(content.length());
-                    content.writeTo(out);
-                    writer.endArgument();
-                }
                 case byte[] raw -> writer.argument(raw);
                 case MemorySegment raw -> writer.argument(raw);
                 default -> writer.argument(word.toString().getBytes(StandardCharsets.UTF_8));
             }
+        }
+    }
+
+    private void write(MemorySegment bytes) throws IOException {
+        for (long at = 0; at < bytes.byteSize(); ) {
+            if (queuedBytes == queued.length) {
+                flush();
+            }
+            int count = (int) Math.min(queued.length - queuedBytes, bytes.byteSize() - at);
+            MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, queued, queuedBytes, count);
+            queuedBytes += count;
+            at += count;
+        }
+    }
+
+    /** Sends the commands that were queued, and does not wait for their replies. */
+    public void flush() throws IOException {
+        if (queuedBytes > 0) {
+            socket.getOutputStream().write(queued, 0, queuedBytes);
+            queuedBytes = 0;
         }
     }
 
@@ -180,11 +178,7 @@ public final class Connection implements AutoCloseable {
     private Frame next() throws IOException {
         Frame reply = decoder.next();
         while (reply == null) {
-            int length = socket.getInputStream().read(received);
-            if (length < 0) {
-                throw new EOFException("the node closed the connection");
-            }
-            decoder.feed(received, 0, length);
+            decoder.feed(unread());
             reply = decoder.next();
         }
         return reply;
@@ -200,6 +194,96 @@ public final class Connection implements AutoCloseable {
         return Replies.setting(call("CONFIG", "GET", name));
     }
 
+    // ---- replies in pieces
+
+    /** Sends encoded requests at once. Another thread may be reading, but no command may be queued. */
+    public void say(byte[] requests) throws IOException {
+        socket.getOutputStream().write(requests);
+    }
+
+    /** Sends a command, and returns the first line of its reply. */
+    public String ask(Object... words) throws IOException {
+        send(words);
+        return line();
+    }
+
+    /** Reads a line. Empty lines only show that a primary is alive, so they are skipped. */
+    public String line() throws IOException {
+        leaveFrames();
+        StringBuilder line = new StringBuilder();
+        while (line.length() < LINE_BYTES_MAX) {
+            char next = (char) (unread().get() & 0xff);
+            if (next != '\n') {
+                line.append(next);
+            } else if (!line.isEmpty()) {
+                return line.toString().strip();
+            }
+        }
+        throw new IOException("the node answers something else than lines");
+    }
+
+    /**
+     * Reads a string into memory outside of the heap. Returns false if the reply is null.
+     *
+     * @throws ErrorReply if the reply is an error
+     */
+    public boolean readString(NativeBytes into) throws IOException {
+        String header = line();
+        if (header.startsWith("-")) {
+            throw new ErrorReply(header.substring(1));
+        }
+        if (!STRING_HEADER.matcher(header).matches()) {
+            throw new IOException("the server answers with something else than a string");
+        }
+        long length = Long.parseLong(header.substring(1));
+        into.clear();
+        while (into.length() < length) {
+            ByteBuffer piece = read(length - into.length());
+            into.append(MemorySegment.ofBuffer(piece), 0, piece.remaining());
+        }
+        copy(length < 0 ? 0 : LINE_END_BYTES, OutputStream.nullOutputStream());
+        return length >= 0;
+    }
+
+    /** Writes the next bytes to an output. */
+    public void copy(long bytes, OutputStream out) throws IOException {
+        for (long left = bytes; left > 0; ) {
+            ByteBuffer piece = read(left);
+            left -= piece.remaining();
+            out.write(piece.array(), piece.arrayOffset(), piece.remaining());
+        }
+    }
+
+    /** Reads at least one byte. The result has an array, and is valid until the next read. */
+    public ByteBuffer read(long most) throws IOException {
+        leaveFrames();
+        ByteBuffer bytes = unread();
+        ByteBuffer piece = bytes.slice(bytes.position(), (int) Math.min(most, bytes.remaining()));
+        bytes.position(bytes.position() + piece.remaining());
+        return piece;
+    }
+
+    /** Takes back the bytes that follow the last frame. They have arrived together with its end, so the buffer still has them. */
+    private void leaveFrames() {
+        if (decoder.buffered() > 0) {
+            received.position(received.limit() - decoder.buffered());
+            decoder = new FrameDecoder();
+        }
+    }
+
+    /** The next bytes of the replies; at least one. */
+    private ByteBuffer unread() throws IOException {
+        if (!received.hasRemaining()) {
+            int length = socket.getInputStream().read(received.array());
+            if (length < 0) {
+                throw new EOFException("the node closed the connection");
+            }
+            received.clear().limit(length);
+        }
+        return received;
+    }
+
+    /** Ends the connection. Another thread that reads from it gets an {@link IOException}. */
     @Override
     public void close() throws IOException {
         socket.close();

@@ -38,6 +38,7 @@ public enum ErrorText {
     /** Redis, Valkey and Granary have different texts for a missing database. */
     NO_SUCH_DATABASE("^ERR (DB index|SELECT is not allowed)"),
     NO_SUCH_KEY("^ERR no such key$"),
+    NO_SUCH_SERIES("TSDB: the key does not exist"),
     NO_SUCH_DICTIONARY("could not open dict key"),
     /** RESTORE does not know the type or the format of a value. */
     UNKNOWN_FORMAT("^ERR (Bad data format|DUMP payload version or checksum are wrong)"),

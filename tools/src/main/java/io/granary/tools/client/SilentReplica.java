@@ -10,19 +10,18 @@ import java.util.concurrent.TimeUnit;
 /** A replica that receives the replication stream of its primary, discards it, and acknowledges its offset each second. */
 public final class SilentReplica implements AutoCloseable {
 
-    private static final int PIECE_BYTES = 64 * 1024;
     private static final long ACK_NANOS = 1_000_000_000L;
     private static final int SYNC_SECONDS = 120;
     private static final int NO_TIMEOUT = 0;
 
-    private final SyncConnection connection;
+    private final Connection connection;
     private final Thread thread;
     private long offset;
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile boolean synced;
 
     private SilentReplica(Address primary) throws IOException {
-        connection = new SyncConnection(primary, Access.within(NO_TIMEOUT));
+        connection = Connection.open(primary, Access.within(NO_TIMEOUT));
         thread = Thread.ofPlatform().daemon().name("silent replica").unstarted(this::run);
     }
 
@@ -48,8 +47,8 @@ public final class SilentReplica implements AutoCloseable {
 
     private void run() {
         try {
-            offset = ((Step.FullSync) connection.synchronize(new Wish(null, 0, false))).offset();
-            connection.copySnapshot(connection.line(), OutputStream.nullOutputStream());
+            offset = ((Step.FullSync) ReplicaProtocol.synchronize(connection, new Wish(null, 0, false))).offset();
+            ReplicaProtocol.copySnapshot(connection, connection.line(), OutputStream.nullOutputStream());
             acknowledge();
             synced = true;
             settled.countDown();
@@ -62,10 +61,9 @@ public final class SilentReplica implements AutoCloseable {
     }
 
     private void follow() throws IOException {
-        byte[] piece = new byte[PIECE_BYTES];
         long acknowledged = System.nanoTime();
         while (true) {
-            offset += connection.read(piece, 0, piece.length);
+            offset += connection.read(Long.MAX_VALUE).remaining();
             if (System.nanoTime() - acknowledged > ACK_NANOS) {
                 acknowledged = System.nanoTime();
                 acknowledge();
@@ -74,7 +72,7 @@ public final class SilentReplica implements AutoCloseable {
     }
 
     private void acknowledge() throws IOException {
-        connection.say("REPLCONF", "ACK", Long.toString(offset));
+        ReplicaProtocol.acknowledge(connection, offset);
     }
 
     @Override

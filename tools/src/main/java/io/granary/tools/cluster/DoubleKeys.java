@@ -5,7 +5,8 @@ import io.granary.persistence.rdb.RdbException;
 import io.granary.resp.Frame;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Access;
-import io.granary.tools.client.Payloads;
+import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -16,20 +17,43 @@ record DoubleKeys(List<Frame> equal, List<Frame> different) {
 
     static DoubleKeys among(List<Frame> keys, int database, NodeReport one, NodeReport other, Access access) throws IOException {
         DoubleKeys found = new DoubleKeys(new ArrayList<>(), new ArrayList<>());
-        try (Payloads here = new Payloads(one.address(), access); Payloads there = new Payloads(other.address(), access)) {
-            here.select(database);
-            there.select(database);
+        try (Connection here = Connection.open(one.address(), access); Connection there = Connection.open(other.address(), access)) {
+            if (database != 0) {
+                here.call("SELECT", database);
+                there.call("SELECT", database);
+            }
             for (Frame key : keys) {
                 byte[] name = ((Frame.Bulk) key).bytes();
                 try (NativeBytes ours = new NativeBytes(); NativeBytes theirs = new NativeBytes()) {
-                    if (here.readInOpenSlot(name, ours) && there.readInOpenSlot(name, theirs)) {
-                        boolean same = here.persistsInOpenSlot(name) == there.persistsInOpenSlot(name) && areEqual(ours, theirs);
+                    if (read(here, name, ours) && read(there, name, theirs)) {
+                        boolean same = persists(here, name) == persists(there, name) && areEqual(ours, theirs);
                         (same ? found.equal : found.different).add(key);
                     }
                 }
             }
         }
         return found;
+    }
+
+    /** Reads a key at either side of a move key by key. Returns false if this side does not have it. */
+    private static boolean read(Connection node, byte[] key, NativeBytes into) throws IOException {
+        node.call("ASKING");
+        node.send("DUMP", key);
+        try {
+            return node.readString(into);
+        } catch (ErrorReply refused) {
+            // while keys return to their owner, its holder answers MOVED for a missing key, and the owner TRYAGAIN
+            if (refused.is("ASK", "MOVED", "TRYAGAIN")) {
+                return false;
+            }
+            throw refused;
+        }
+    }
+
+    /** Whether this side has the key, and without an expiry. */
+    private static boolean persists(Connection node, byte[] key) throws IOException {
+        node.call("ASKING");
+        return node.ask("PTTL", key).equals(":-1");
     }
 
     private static boolean areEqual(NativeBytes one, NativeBytes other) throws IOException {

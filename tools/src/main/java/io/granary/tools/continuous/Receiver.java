@@ -11,9 +11,11 @@ import io.granary.tools.backup.DiskFailure;
 import io.granary.tools.backup.DiskOutput;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.SyncConnection;
+import io.granary.tools.client.Connection;
+import io.granary.tools.client.ReplicaProtocol;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -34,7 +36,7 @@ final class Receiver implements AutoCloseable {
     private final long shared;
     private final Thread thread;
     private volatile @Nullable Recording recording;
-    private volatile @Nullable SyncConnection connection;
+    private volatile @Nullable Connection connection;
     private volatile @Nullable LogFile log;
     private volatile @Nullable IOException failure;
     private volatile boolean closed;
@@ -108,11 +110,11 @@ final class Receiver implements AutoCloseable {
 
     /** Tells the primary that the connection is alive. Called once a second. */
     void acknowledge() {
-        SyncConnection now = connection;
+        Connection now = connection;
         LogFile file = log;
         if (now != null && file != null) {
             try {
-                now.say("REPLCONF", "ACK", Long.toString(file.offset()));
+                ReplicaProtocol.acknowledge(now, file.offset());
             } catch (IOException _) {
                 // the thread that reads from the connection learns of it as well
             }
@@ -120,7 +122,7 @@ final class Receiver implements AutoCloseable {
     }
 
     private void run() {
-        try (SyncConnection primary = new SyncConnection(address, access)) {
+        try (Connection primary = Connection.open(address, access)) {
             connection = primary;
             if (!closed) {
                 receive(primary);
@@ -133,7 +135,7 @@ final class Receiver implements AutoCloseable {
     }
 
     /** Another node may have got the address since the primary has answered. */
-    private void identify(SyncConnection node) throws IOException {
+    private void identify(Connection node) throws IOException {
         Identification identification = new Identification(nodeId);
         Outcome outcome = new Outcome.Open(identification.request());
         while (outcome instanceof Outcome.Open(byte[] request)) {
@@ -148,21 +150,21 @@ final class Receiver implements AutoCloseable {
         }
     }
 
-    private void receive(SyncConnection primary) throws IOException {
+    private void receive(Connection primary) throws IOException {
         identify(primary);
         String kept = primary.ask("REPLCONF", "backup", "1");
         if (!kept.startsWith("+OK")) {
             throw new DiskFailure(new IOException("the node does not support continuous backups (" + kept.substring(1) + ")"));
         }
-        primary.acceptCompressedSnapshot();
+        ReplicaProtocol.acceptCompressedSnapshot(primary);
         Recording former = recording;
         Step answer;
         if (former == null) {
-            answer = primary.synchronize(new Wish(null, 0, false));
+            answer = ReplicaProtocol.synchronize(primary, new Wish(null, 0, false));
         } else {
             Recording.End end = fromDisk(former::end);
             long offset = Math.min(end.offset(), shared);
-            answer = primary.synchronize(new Wish(former.segments().getLast().id(), offset + 1, false));
+            answer = ReplicaProtocol.synchronize(primary, new Wish(former.segments().getLast().id(), offset + 1, false));
             if (answer instanceof Step.Continue continued) {
                 resume(primary, fromDisk(() -> LogFile.resume(former, end, offset)), continued.id());
                 return;
@@ -174,7 +176,7 @@ final class Receiver implements AutoCloseable {
     }
 
     /** @param id the replication ID under which the log continues; null for the same one */
-    private void resume(SyncConnection primary, LogFile file, @Nullable String id) throws IOException {
+    private void resume(Connection primary, LogFile file, @Nullable String id) throws IOException {
         try (file) {
             if (id != null) {
                 onDisk(() -> file.rename(id));
@@ -183,13 +185,13 @@ final class Receiver implements AutoCloseable {
         }
     }
 
-    private void takeSnapshot(SyncConnection primary, String id, long offset) throws IOException {
+    private void takeSnapshot(Connection primary, String id, long offset) throws IOException {
         Recording begun = fromDisk(() -> Recording.create(newFolder.get()));
         recording = begun;
         LogFile file = null;
         try {
             try (DiskOutput out = DiskOutput.to(begun.base())) {
-                primary.copySnapshot(primary.line(), out);
+                ReplicaProtocol.copySnapshot(primary, primary.line(), out);
                 out.sync();
             }
             file = fromDisk(() -> LogFile.begin(begun, id, offset));
@@ -204,12 +206,14 @@ final class Receiver implements AutoCloseable {
         }
     }
 
-    private void follow(SyncConnection primary, LogFile file) throws IOException {
+    private void follow(Connection primary, LogFile file) throws IOException {
         log = file;
         acknowledge();
         byte[] piece = new byte[PIECE_BYTES];
         while (!closed) {
-            int length = primary.read(piece, 0, piece.length);
+            ByteBuffer arrived = primary.read(piece.length);
+            int length = arrived.remaining();
+            arrived.get(piece, 0, length);
             onDisk(() -> file.append(piece, length));
         }
     }
@@ -218,7 +222,7 @@ final class Receiver implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        SyncConnection now = connection;
+        Connection now = connection;
         try {
             if (now != null) {
                 now.close();

@@ -1,9 +1,8 @@
 package io.granary.tools.granary;
 
 import com.google.common.collect.ImmutableMap;
+import io.granary.node.config.Latin1;
 import io.granary.node.tls.TlsClient;
-import io.granary.slots.keyspace.StandaloneDatabases;
-import io.granary.slots.keyspace.ValueType;
 import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -20,7 +19,9 @@ import io.granary.tools.following.MemoryEstimate;
 import io.granary.tools.following.MonitoredServer;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
-import io.granary.tools.following.UpstreamSeries;
+import io.granary.tools.following.UpstreamSideState;
+import io.granary.tools.loader.TargetDatabase;
+import io.granary.tools.loader.TargetNodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -65,8 +66,12 @@ final class FollowCommand implements Callable<Integer> {
     private int standaloneServer;
 
     @Option(names = "--leave-out", paramLabel = "NAME", split = ",",
-            description = "skip this unsupported data type or command, as named by the preflight check")
+            description = "skip this unsupported data type or command, or give up this state of the keys, as named by the preflight check")
     private List<String> leaveOut = List.of();
+
+    @Option(names = "--search-names", paramLabel = "NAME", split = ",",
+            description = "index aliases and dictionaries to copy; needed for a Redis source, which cannot list them")
+    private List<String> searchNames = List.of();
 
     @Option(names = "--dry-run", description = "only run the preflight check, and report what it covered")
     private boolean dryRun;
@@ -138,19 +143,13 @@ final class FollowCommand implements Callable<Integer> {
     /** Says what Granary lacks, and what a take-over would find. Returns whether the cluster can follow the source. */
     private boolean check(Follower.Order order, Access access, Survey survey, Map<String, Object> facts) throws IOException {
         Address old = order.source();
-        try (Upstream upstream = Upstream.open(old, access); Connection target = Connection.open(targetNode(survey), options.access())) {
-            if (standaloneServer > 0) {
-                target.useStandaloneServer(standaloneServer - 1, options.access());
-            }
+        try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.access())) {
+            Connection target = nodes.connection(new TargetDatabase(standaloneServer - 1, 0));
             UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
             check.requireDatabases();
             check.advice().forEach(options.screen()::warn);
-            UpstreamSeries series = new UpstreamSeries(upstream);
-            series.warnings(target).forEach(options.screen()::warn);
-            if (standaloneServer == 0 && leaveOut.stream().noneMatch(ValueType.TIME_SERIES.text()::equalsIgnoreCase)) {
-                series.requireRulesWithinSlots();
-            }
+            new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut).require(options.screen()::warn);
             List<Lack> lacks = check.lacks();
             List<String> modules = check.unknownModules();
             facts.put("lacks", lacks.stream().map(FollowCommand::facts).toList());
@@ -173,12 +172,6 @@ final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    /** A node with the databases that will get the keys. */
-    private Address targetNode(Survey survey) {
-        int slot = standaloneServer == 0 ? 0 : StandaloneDatabases.slotOfServer(standaloneServer - 1);
-        return survey.primaries().stream().filter(node -> node.slots().contains(slot)).findFirst().orElseThrow().address();
-    }
-
     private static Map<String, Object> facts(Lack lack) {
         return ImmutableMap.of("kind", lack.kind().text(), "name", lack.name(), "uses", lack.uses(), "blocks", lack.blocks());
     }
@@ -189,7 +182,8 @@ final class FollowCommand implements Callable<Integer> {
         screen.say("  that they accept replicas, and that the cluster has their databases");
         screen.say("  the version, the modules, the commands that clients have called, and the types of "
                 + Table.counted(examinedKeys, "random key", "random keys"));
-        screen.say("  the users, cached scripts and search indexes, which are not copied");
+        screen.say("  the compaction rules and the settings of modules");
+        screen.say("  the users and cached scripts, which are not copied");
         screen.say("  whether a take-over can make them refuse writes");
         screen.say("  " + sizes(estimate));
         screen.say("Nothing was copied");
@@ -291,6 +285,7 @@ final class FollowCommand implements Callable<Integer> {
                     MemoryEstimate.require(upstream, survey, standaloneServer, memory);
                 }
             }
+            copyIndexes(order.source(), access, survey);
             follower.start(order, options.patientAccess());
             FollowState state = new CopyProgress(follower, screen, node).await();
             screen.say(screen.good("The cluster follows " + order.source()) + ": " + Table.counted(state.keys(), "key", "keys")
@@ -299,6 +294,16 @@ final class FollowCommand implements Callable<Integer> {
             facts.put("keys", state.keys());
             facts.put("state", state.document());
             return limits.tellEvictions(memory, screen);
+        }
+    }
+
+    private void copyIndexes(Address old, Access access, Survey survey) throws IOException {
+        try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.patientAccess())) {
+            List<String> indexes = new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut)
+                    .copyIndexes(searchNames.stream().map(Latin1::ofUtf8).toList(), options.screen()::warn);
+            if (!indexes.isEmpty()) {
+                options.screen().say("search indexes copied: " + String.join(" ", indexes));
+            }
         }
     }
 }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Moves the keys of a non-cluster server into a cluster.",
             "Keys keep their database numbers, in the cluster or in one of its standalone servers. They are deleted from the source "
-                    + "once transferred, unless you use --copy. Functions, search index definitions and synonyms are copied too. "
+                    + "once transferred, unless you use --copy. Functions, search indexes and compaction rules are copied too. "
                     + "Repeat the command to resume an interrupted import."})
 final class ImportCommand implements Callable<Integer> {
 
@@ -72,6 +72,9 @@ final class ImportCommand implements Callable<Integer> {
     private int standaloneServer;
 
     @Mixin
+    private LeaveOutOption leaveOut = new LeaveOutOption();
+
+    @Mixin
     private MemoryOption limits = new MemoryOption();
 
     @Mixin
@@ -86,8 +89,7 @@ final class ImportCommand implements Callable<Integer> {
         Address source = server.address();
         Access sourceAccess = login.access(server, options.tlsFor(server), migrateTimeoutMs + PATIENCE_MS);
         Survey survey = options.coveredCluster(node);
-        Importing.Style style = new Importing.Style(
-                copy, replace, pipeline, standaloneServer == 0 ? Importing.TO_CLUSTER : standaloneServer - 1);
+        Importing.Style style = new Importing.Style(copy, replace, pipeline, standaloneServer - 1, leaveOut.states(options.spec()));
         MemoryCheck memory = limits.check(survey, options);
         try (Importing importing = new Importing(
                 source, sourceAccess, survey, options.access().waiting(migrateTimeoutMs + PATIENCE_MS), style, memory)) {
@@ -98,6 +100,7 @@ final class ImportCommand implements Callable<Integer> {
                 throw new IOException("the user may not read all keys of " + source + ", which hides the other keys, libraries and indexes"
                         + "; nothing was changed. Use a user with ~* in all databases");
             }
+            importing.requireSideState(options.screen()::warn);
             importing.requireRoom();
             if (standaloneServer > 0) {
                 ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);
@@ -115,7 +118,8 @@ final class ImportCommand implements Callable<Integer> {
                 keys = importing.run(done::set, options.screen()::warn);
             }
             boolean kept = limits.tellEvictions(memory, options.screen());
-            tell(source, keys, libraries, indexes, importing.refusals().values() + importing.withoutDatabase(), kept);
+            tell(source, keys, libraries, indexes, importing.refusals().values() + importing.withoutDatabase(),
+                    kept && importing.written() == 0);
             importing.refusals().losses().forEach(options.screen()::warn);
             if (importing.refusals().values() > 0) {
                 throw new IOException(Table.counted(importing.refusals().values(), "key is", "keys are") + " still only at " + source + ": "
@@ -124,6 +128,10 @@ final class ImportCommand implements Callable<Integer> {
             if (importing.withoutDatabase() > 0) {
                 throw new IOException(Table.counted(importing.withoutDatabase(), "key is", "keys are") + " still only at " + source
                         + ", because the cluster does not have their databases");
+            }
+            if (importing.written() > 0) {
+                throw new IOException("clients have written " + Table.counted(importing.written(), "key", "keys") + " at " + source
+                        + " during the import. Stop them, and repeat the command");
             }
             return kept ? ExitCode.OK : ExitCode.FAILED;
         } catch (ErrorReply refused) {

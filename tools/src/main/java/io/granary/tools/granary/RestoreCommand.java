@@ -19,6 +19,7 @@ import io.granary.tools.continuous.ContinuousBackup;
 import io.granary.tools.continuous.PointInTime;
 import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
+import io.granary.tools.loader.SideState;
 import io.granary.tools.move.Leftovers;
 import io.granary.tools.move.Measure;
 import io.granary.tools.move.MoveStyle;
@@ -30,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +84,9 @@ final class RestoreCommand implements Callable<Integer> {
             description = "restore into the Nth standalone server, for example from a redis-server with multiple databases; 1 is the "
                     + "server on the first standalone-port")
     private int standaloneServer;
+
+    @Mixin
+    private LeaveOutOption leaveOut = new LeaveOutOption();
 
     @Mixin
     private MemoryOption limits = new MemoryOption();
@@ -152,6 +157,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     private int restore(Seeds cluster, Source source) throws IOException {
+        Set<SideState> leftOut = leaveOut.states(options.spec());
         PlanVerb verb = new PlanVerb(options, MoveStyle.USUAL);
         Survey survey = verb.soundCluster(cluster, true);
         RestoreMark mark = new RestoreMark(source.folder(), source.task(), survey);
@@ -170,11 +176,13 @@ final class RestoreCommand implements Callable<Integer> {
         SavedState shared = choice.includesSharedState() ? source.shared() : SavedState.EMPTY;
         MemoryCheck memory = limits.check(settled, options);
         Restoration restoration = new Restoration(settled, options.patientAccess(), choice, present, memory);
-        restoration.prepare(source.parts(), shared);
-        mark.set();
-        try (ProgressLine _ = new ProgressLine(options.screen(),
-                () -> new Work(restoration.share(), Amount.keys(restoration.keys())), "the same command continues")) {
-            source.writing().run(restoration);
+        try (restoration) {
+            restoration.prepare(source.parts(), shared, leftOut, options.screen()::warn);
+            mark.set();
+            try (ProgressLine _ = new ProgressLine(options.screen(),
+                    () -> new Work(restoration.share(), Amount.keys(restoration.keys())), "the same command continues")) {
+                source.writing().run(restoration);
+            }
         } catch (KeyExistsException refused) {
             mark.remove();
             throw refused;
@@ -194,7 +202,8 @@ final class RestoreCommand implements Callable<Integer> {
                     + String.join("; ", restoration.refusals().named())
                     + ". When the cluster can take them, --replace with --match restores them alone");
         }
-        return kept && closed.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+        boolean whole = leftOut.containsAll(restoration.lost()) && (!others.lacksIndexes() || leftOut.contains(SideState.INDEXES));
+        return kept && whole && closed.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
     private void requireEmpty(Survey survey, RestoreMark mark) throws IOException {

@@ -1,5 +1,6 @@
 package io.granary.tools.importing;
 
+import io.granary.node.config.Latin1;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.resp.Frame.IntegerFrame;
@@ -7,38 +8,36 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Identity;
-import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.MemoryLimit;
+import io.granary.tools.loader.LoadedKey;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The server whose keys are imported. For one thread. */
 final class Source implements AutoCloseable {
 
     private static final String SCANNED_AT_ONCE = "1000";
-    private static final long NO_EXPIRY = -1;
     /** The first version of Redis that can delete large values in the background. */
     private static final int UNLINK_SINCE = 4;
     /** The default number of databases. */
     private static final int PROBED_DATABASES = 16;
 
     private final Connection connection;
-    private final Payloads payloads;
+    /** Reads the values, while the other connection watches their keys. */
+    private final Connection payloads;
     private final InfoText info;
     /** Null if the server keeps its keys. */
     private final @Nullable UnfinishedKeys unfinished;
-    private boolean knowsBless = true;
-    private boolean knowsLimits = true;
     private String cursor = "0";
 
     /** @param keepsKeys whether the server keeps the keys that were sent */
@@ -47,7 +46,7 @@ final class Source implements AutoCloseable {
         try {
             info = InfoText.parse(connection.text("INFO"));
             unfinished = keepsKeys ? null : new UnfinishedKeys(connection);
-            payloads = new Payloads(server.expecting(new Identity.RunId(info.text("run_id"))), access);
+            payloads = Connection.open(server.expecting(new Identity.RunId(info.text("run_id"))), access);
         } catch (IOException | RuntimeException failure) {
             connection.close();
             throw failure;
@@ -59,7 +58,7 @@ final class Source implements AutoCloseable {
         return connection;
     }
 
-    Payloads payloads() {
+    Connection payloads() {
         return payloads;
     }
 
@@ -99,18 +98,16 @@ final class Source implements AutoCloseable {
     /** Begins to read the keys of a database. */
     void select(int database) throws IOException {
         connection.call("SELECT", database);
-        payloads.select(database);
+        payloads.call("SELECT", database);
         cursor = "0";
     }
 
     /** The next keys of the database. The last call for a database returns true from {@link #isScanned} afterwards. */
-    List<byte[]> nextKeys() throws IOException {
+    List<String> nextKeys() throws IOException {
         List<Frame> page = connection.call("SCAN", cursor, "COUNT", SCANNED_AT_ONCE).items();
         cursor = page.getFirst().text();
-        List<byte[]> keys = new ArrayList<>();
-        page.getLast().items().forEach(key -> keys.add(key.text().getBytes(StandardCharsets.ISO_8859_1)));
-        keys.removeIf(UnfinishedKeys::isTheSet);
-        return keys;
+        return page.getLast().items().stream().map(Frame::text).filter(key -> !UnfinishedKeys.isTheSet(Latin1.bytes(key))).distinct()
+                .toList();
     }
 
     boolean isScanned() {
@@ -126,60 +123,27 @@ final class Source implements AutoCloseable {
                 .toList();
     }
 
-    /** How long a key still had to live at a moment. */
-    record Lifetime(long leftMs, long atNanos) {
-
-        boolean isLimited() {
-            return leftMs >= 0;
-        }
-    }
-
-    /** Reads the lifetimes of keys. From now on, the server notices if one of the keys changes. */
-    List<Lifetime> watch(List<byte[]> keys) throws IOException {
+    /**
+     * Reads the lifetimes of keys. From now on, the server notices if one of the keys changes.
+     *
+     * @param clockMs the time of the target, by which the keys expire
+     */
+    List<LoadedKey> watch(List<String> names, LongSupplier clockMs) throws IOException {
+        List<LoadedKey> keys = names.stream().map(name -> new LoadedKey(Latin1.bytes(name))).toList();
         List<Object[]> commands = new ArrayList<>();
-        if (unfinished != null) {
-            List<Object> watch = new ArrayList<>(List.of("WATCH"));
-            watch.addAll(keys);
-            commands.add(watch.toArray());
+        if (unfinished != null && !keys.isEmpty()) {
+            commands.add(Stream.concat(Stream.of("WATCH"), keys.stream().map(LoadedKey::name)).toArray());
         }
-        keys.forEach(key -> commands.add(new Object[] {"PTTL", key}));
+        keys.forEach(key -> commands.add(new Object[] {"PTTL", key.name()}));
         List<Frame> replies = connection.callAll(commands);
-        long now = System.nanoTime();
-        List<Lifetime> lifetimes = new ArrayList<>();
-        for (Frame reply : replies) {
-            if (ErrorReply.check(reply) instanceof IntegerFrame(long leftMs)) {
-                lifetimes.add(new Lifetime(leftMs < 0 ? NO_EXPIRY : leftMs, now));
+        long nowMs = clockMs.getAsLong();
+        int first = replies.size() - keys.size();
+        for (int i = 0; i < replies.size(); i++) {
+            if (ErrorReply.check(replies.get(i)) instanceof IntegerFrame(long leftMs) && leftMs >= 0) {
+                keys.get(i - first).expireAt(nowMs + leftMs);
             }
         }
-        return lifetimes;
-    }
-
-    /** The commands that give the keys what their payloads lack: protection from eviction (BLESS), and limits (LIMIT). */
-    List<Object[]> notes(List<byte[]> keys) throws IOException {
-        List<Object[]> notes = new ArrayList<>();
-        if (knowsBless) {
-            List<Frame> replies = connection.callAll(keys.stream().map(key -> new Object[] {"BLESS", "GET", key}).toList());
-            knowsBless = replies.stream().noneMatch(Source::isUnknown);
-            for (int i = 0; i < replies.size(); i++) {
-                if (replies.get(i) instanceof Frame.Array(List<Frame> flags) && !flags.isEmpty()) {
-                    notes.add(new Object[] {"BLESS", "SET", keys.get(i), flags.getFirst().text()});
-                }
-            }
-        }
-        if (knowsLimits) {
-            List<Frame> replies = connection.callAll(keys.stream().map(key -> new Object[] {"GETLIMIT", key}).toList());
-            knowsLimits = replies.stream().noneMatch(Source::isUnknown);
-            for (int i = 0; i < replies.size(); i++) {
-                if (replies.get(i) instanceof Frame.Array(List<Frame> limit) && limit.size() == 2) {
-                    notes.add(new Object[] {"LIMIT", keys.get(i), limit.getFirst().text(), limit.getLast().text()});
-                }
-            }
-        }
-        return notes;
-    }
-
-    private static boolean isUnknown(Frame reply) {
-        return reply instanceof ErrorFrame error && (ErrorText.UNKNOWN_COMMAND.isIn(error.message()) || error.code().equals("NOPERM"));
+        return keys;
     }
 
     /** Deletes keys that have arrived, unless one of those that are watched has changed. Returns whether it has deleted them. */

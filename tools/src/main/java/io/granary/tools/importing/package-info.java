@@ -5,9 +5,11 @@
  * any database. A batch of keys takes these steps:
  *
  * <pre>
- * server     WATCH keys, PTTL, DUMP --+                     +-- MULTI, UNLINK keys, EXEC
- * owner                               +-- RESTORE keys, OK--+
+ * server     WATCH keys, PTTL, TS.INFO, DUMP --+                                   +-- MULTI, UNLINK keys, EXEC
+ * owner                                        +-- RESTORE, BLESS, LIMIT, TS.INFO--+
  * </pre>
+ *
+ * <p>The server deletes a key only when its owner has accepted the checksum of the payload and each attribute, and shows each rule.
  *
  * <p>If a client has changed one of the keys meanwhile, EXEC does nothing, and the keys are sent again. An interruption leaves some keys on
  * both sides. The next import finds them among the {@code UnfinishedKeys}, compares their values, and goes on.

@@ -7,7 +7,7 @@ import io.granary.tools.backup.DiskFailure;
 import io.granary.tools.backup.DiskOutput;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
-import io.granary.tools.client.SyncConnection;
+import io.granary.tools.client.ReplicaProtocol;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Reason;
@@ -106,12 +106,13 @@ final class Backlogs {
                 || info.number("repl_backlog_active") != 1 || info.number("repl_backlog_first_byte_offset") > cut.offset() + 1) {
             return false;
         }
-        try (SyncConnection connection = new SyncConnection(primary.address(), access)) {
+        try (Connection connection = Connection.open(primary.address(), access)) {
             String accepted = connection.ask("REPLCONF", "backup", "1");
             if (!accepted.startsWith("+OK")) {
                 throw new IOException(accepted.substring(1));
             }
-            if (!(connection.synchronize(new Wish(cut.id(), cut.offset() + 1, false)) instanceof Step.Continue continued)) {
+            Step answer = ReplicaProtocol.synchronize(connection, new Wish(cut.id(), cut.offset() + 1, false));
+            if (!(answer instanceof Step.Continue continued)) {
                 return false;
             }
             if (!id.equals(Objects.requireNonNullElse(continued.id(), cut.id()))) {

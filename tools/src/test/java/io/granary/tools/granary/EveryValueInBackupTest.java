@@ -173,7 +173,10 @@ class EveryValueInBackupTest extends EmbeddedStories {
         Map<Boolean, List<String>> keys = node.ask("KEYS", "*").items().stream().map(Frame::text)
                 .collect(Collectors.partitioningBy(key -> key.matches(keysOfItsTypes)));
 
-        Run run = Run.expecting(1, "restore", server.address().toString(), backup);
+        assertThat(Run.expecting(1, "restore", server.address().toString(), backup).err())
+                .contains("would lose their BLESS", "would lose their LIMIT", "--leave-out rules,bless,limit");
+        assertThat(server.ask("DBSIZE")).isEqualTo("0");
+        Run run = Run.expecting(1, "restore", server.address().toString(), backup, "--leave-out", "rules,bless,limit");
 
         try (Connection there = Connection.to(server.address().port())) {
             assertThat(there.ask("KEYS", "*").items()).as("%s", server).map(Frame::text)

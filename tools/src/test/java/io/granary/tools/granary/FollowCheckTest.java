@@ -97,10 +97,28 @@ class FollowCheckTest {
                     .contains("different slots: 1, such as raw -> sums", "ts-duplicate-policy is 'sum'");
 
             old.call("RENAME", "sums", "{raw}:sums");
+            old.call("CONFIG", "SET", "ts-duplicate-policy", "block");
             Run.expecting(0, "follow", server.node(0).address(), any);
             old.call("TS.MADD", "raw", 2, 2, "other", 1, 1, "raw", 10, 1);
             Frame compacted = old.call("TS.MGET", "FILTER", "kind=sum");
             await().untilAsserted(() -> assertThat(node.call("TS.MGET", "FILTER", "kind=sum")).isEqualTo(compacted));
+            Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        }
+    }
+
+    /** The user of the command may be unable to read keys. */
+    @Test
+    @Tag("system")
+    void theNodesFindARuleAcrossSlotsInTheSnapshot() throws IOException {
+        try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection old = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);
+                Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            for (String request : List.of("TS.CREATE raw", "TS.CREATE sums", "TS.CREATERULE raw sums AGGREGATION sum 10")) {
+                old.call((Object[]) request.split(" "));
+            }
+            node.call("CLUSTER", "FOLLOW", "START", Address.LOOPBACK, server.node(0).port());
+            await().untilAsserted(() -> assertThat(node.text("CLUSTER", "FOLLOW", "STATUS"))
+                    .contains("different slots: 1, such as raw -> sums", "--leave-out rules"));
             Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
         }
     }
@@ -159,7 +177,7 @@ class FollowCheckTest {
             assertThat(Run.expecting(0, "follow", old, any, "--dry-run").err()).contains(
                     "may lack these search indexes", "aliases, synonyms and dictionaries", "not copied: mover, shop.", "cached scripts");
             assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + old, any, "--dry-run").err()).contains("may not run FT._LIST");
-            assertThat(Run.expecting(0, "import", any, "--from", old, "--copy").err()).contains(
+            assertThat(Run.expecting(0, "import", any, "--from", old, "--copy", "--leave-out", "indexes").err()).contains(
                     "aliases of search indexes and dictionaries are not copied", "not copied: mover, shop.", "cached scripts");
         } finally {
             server.kill();

@@ -322,8 +322,8 @@ class ImportVerbTest {
                     "shelf,nothing").err())
                     .contains("the server has no alias and no dictionary nothing").doesNotContain("shelf");
             server.call("ACL", "SETUSER", "default", "-ft.dictdump");
-            assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1").err())
-                    .contains("the server does not tell the words of the dictionary words: ", "NOPERM");
+            assertThat(Run.expecting(1, "import", any, "--from", from, "--copy", "--standalone-server", "1").err())
+                    .contains("the server does not tell the words of the dictionary words: ", "NOPERM", "--leave-out indexes");
 
             try (Connection there = Connection.open(Address.parse(any), SEARCH_TIMEOUT_MS)) {
                 there.useStandaloneServer(0, Access.within(SEARCH_TIMEOUT_MS));

@@ -1,11 +1,13 @@
 package io.granary.node.features.following.link;
 
 import io.granary.persistence.RdbOrigin;
+import io.granary.persistence.rdb.CrossSlotRules;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -24,6 +26,7 @@ final class SnapshotCheck implements RdbVisitor {
     private final SnapshotNames names;
     private final int databases;
     private final BooleanSupplier closed;
+    private final CrossSlotRules rules = new CrossSlotRules();
 
     /** The last type of a module that is neither known nor left out. */
     private @Nullable String missingType;
@@ -49,6 +52,10 @@ final class SnapshotCheck implements RdbVisitor {
         try {
             snapshot.read(this);
             snapshot.awaitEnd();
+            String crossing = rules.finding();
+            if (crossing != null) {
+                throw new CopyFailure("the source has " + crossing + ". " + LeftOut.advice(target, CrossSlotRules.LEAVE_OUT));
+            }
             return true;
         } catch (IOException failure) {
             if (closed.getAsBoolean()) {
@@ -81,6 +88,11 @@ final class SnapshotCheck implements RdbVisitor {
     @Override
     public void value(RdbEntry entry) throws IOException {
         requireDatabase(entry.database());
+        // a standby has the slots of its active site, so it loses no rule that works there
+        if (target.isCluster() && !target.isStandby() && !leftOut.hasType(CrossSlotRules.LEAVE_OUT)
+                && !leftOut.hasType(ValueType.TIME_SERIES.text())) {
+            rules.add(entry);
+        }
         if (!LeftOut.hasKey(entry.key().segment(), entry.key().length())) {
             names.add(target.slotOf(entry.database(), entry.key()), entry.database(), entry.key());
         }

@@ -1,22 +1,18 @@
 package io.granary.node.features.following.link;
 
-import io.granary.modules.DataTypes;
 import io.granary.node.commands.StagedRestore;
 import io.granary.persistence.rdb.CompressionField;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.LimitField;
+import io.granary.persistence.rdb.PayloadWriter;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
-import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.persistence.rdb.RestoreParts;
 import io.granary.slots.SlotSet;
-import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.Compression;
-import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.function.BooleanSupplier;
 
@@ -42,6 +38,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private final boolean shrinks;
     private final boolean compresses;
     private final SnapshotBatch batch;
+    private final PayloadWriter payloads = new PayloadWriter();
     /** The batches up to this one were done before. */
     private final long done;
     private long batches;
@@ -123,7 +120,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         } else {
             restoreWhole(key, entry);
         }
-        if (target.isStandby() && entry.isBlessed()) {
+        if (entry.isBlessed() && !leftOut.hasType("bless")) {
             Requests.bless(batch.request(slot), key.segment().asSlice(0, key.length()));
         }
     }
@@ -157,11 +154,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private void restoreWhole(NativeBytes key, RdbEntry entry) throws IOException {
         String[] idle = entry.idleSeconds() == RdbEntry.NONE ? new String[0]
                 : new String[] {"IDLETIME", Long.toString(entry.idleSeconds())};
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment payload = payload(entry.value(), arena);
-            NativeBytes out = batch.request(slot);
-            Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
-        }
+        MemorySegment payload = payloads.of(entry.value(), DumpPayload.Receiver.USUAL);
+        Requests.restore(batch.request(slot), key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
     }
 
     /** The dictionaries come before all keys, and the limit of a collection comes after its value. */
@@ -172,21 +166,11 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             hasDictionaries = true;
             owners.compress(state.slots().filter(progress::has), state.dictionary());
         }
-        LimitField field = target.isStandby() && name.equals(LimitField.NAME) ? LimitField.of(value) : null;
+        LimitField field = name.equals(LimitField.NAME) && !leftOut.hasType("limit") ? LimitField.of(value) : null;
         if (field != null && slots.contains(slot)) {
             Requests.limit(batch.request(slot), value.segment().asSlice(field.keyOffset(), value.length() - field.keyOffset()),
                     field.limit());
         }
-    }
-
-    /** The payload is not compressed, because compression takes longer than sending the bytes that it saves. */
-    private static MemorySegment payload(RdbValue value, Arena arena) throws IOException {
-        value.gather();
-        NativeBytes content = value.bytes();
-        // the form does not show everything, for example not whether a member of a sorted set expires
-        Encoding encoding = Encoding.ofKind(DataTypes.KINDS.kindOf(
-                value.type(), value.form(), content.segment(), 0, content.length(), CollectionLimits.NONE));
-        return DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, arena);
     }
 
     @Override
@@ -225,5 +209,6 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     @Override
     public void close() {
         batch.close();
+        payloads.close();
     }
 }

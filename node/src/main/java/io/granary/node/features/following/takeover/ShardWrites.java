@@ -65,10 +65,11 @@ final class ShardWrites implements AutoCloseable {
     void examine(List<Server> remembered, List<Server> promoted) throws IOException {
         List<String> indexes = primary.indexes();
         if (indexes == null) {
-            warnings.add("the cluster does not copy the definitions of search indexes, and cannot name them, because the user may not run "
-                    + "FT._LIST");
+            warnings.add("the cluster does not follow the definitions of search indexes, and cannot name them, because the user may not "
+                    + "run FT._LIST");
         } else if (!indexes.isEmpty()) {
-            warnings.add("the cluster may lack these search indexes, because it does not copy definitions: " + String.join(", ", indexes)
+            warnings.add("the cluster may lack these search indexes, because it does not follow changes of definitions: "
+                    + String.join(", ", indexes)
                     + ". After the take-over, create those that FT._LIST does not show, with their aliases, synonyms and dictionaries");
         }
         connectToReplicas();

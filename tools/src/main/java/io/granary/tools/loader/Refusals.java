@@ -1,8 +1,5 @@
-package io.granary.tools.backup;
+package io.granary.tools.loader;
 
-import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
-import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a cluster cannot take of a backup, because it runs a server or a release that does not know a type of values or a command. The
- * restoration continues with the other keys. For all threads.
+ * The keys that a cluster cannot take, for example because it runs a server or a release that does not know their type. A restoration or
+ * an import continues with the other keys. For all threads.
  */
 public final class Refusals {
 
@@ -37,7 +34,12 @@ public final class Refusals {
         if (!ErrorText.UNKNOWN_FORMAT.isIn(reason)) {
             throw new IOException(text(key, reason));
         }
-        add(key, "the server does not know the type or the format of its value (" + reason + ")");
+        add(key, unknownFormat(reason));
+    }
+
+    /** The reason for a key that RESTORE has answered with this error. */
+    public static String unknownFormat(String error) {
+        return "the server does not know the type or the format of its value (" + error + ")";
     }
 
     /** Notes that a key is not in the cluster. */
@@ -48,31 +50,20 @@ public final class Refusals {
         }
     }
 
-    /** Sends commands that give keys their protection from eviction (BLESS) or their limit (LIMIT). */
-    public void notes(Connection node, List<Object[]> commands) throws IOException {
-        List<Frame> replies = node.callAll(commands);
-        for (int i = 0; i < replies.size(); i++) {
-            // the key may have expired since
-            if (replies.get(i) instanceof ErrorFrame(String message) && !ErrorText.NO_SUCH_KEY.isIn(message)) {
-                note(commands.get(i), message);
-            }
-        }
-    }
-
-    private synchronized void note(Object[] command, String reason) {
+    /** Notes a key that has lost its protection from eviction (BLESS) or its limit (LIMIT). */
+    public synchronized void note(byte[] key, String reason) {
         notes++;
-        byte[] key = (byte[]) (command[1] instanceof byte[] limited ? limited : command[2]);
         noteReason = "'" + shown(key) + "': " + reason;
     }
 
     /** Notes a sorted set whose members expire, which Redis and Valkey take without these expiries. */
-    synchronized void withoutExpiries(byte[] key) {
+    public synchronized void withoutExpiries(byte[] key) {
         lastingSets++;
         lastingSet = shown(key);
     }
 
     /** Notes a key that the writer of a file has left out. */
-    synchronized void lacking(String text) {
+    public synchronized void lacking(String text) {
         if (lacking.size() < NAMED_MAX) {
             lacking.add(text);
         }
@@ -105,7 +96,8 @@ public final class Refusals {
         return "key '" + shown(key) + "' was refused: " + reason;
     }
 
-    private static String shown(byte[] key) {
+    /** The name of a key in a form that is safe for a terminal. */
+    public static String shown(byte[] key) {
         String text = new String(key, 0, Math.min(key.length, SHOWN_KEY_CHARS_MAX + 1), StandardCharsets.ISO_8859_1)
                 .replaceAll("[^ -~]", "?");
         return text.length() > SHOWN_KEY_CHARS_MAX ? text.substring(0, SHOWN_KEY_CHARS_MAX) + "..." : text;

@@ -1,10 +1,10 @@
-package io.granary.tools.importing;
+package io.granary.tools.loader;
 
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 
-/** Reports that a cluster does not have a database of the server. */
-final class NoDatabaseException extends IOException {
+/** Reports that a cluster does not have a database. */
+public final class NoDatabaseException extends IOException {
 
     private static final long serialVersionUID = 1;
 

@@ -1,4 +1,4 @@
-package io.granary.tools.backup;
+package io.granary.tools.loader;
 
 import io.granary.node.commands.StagedRestore;
 import io.granary.persistence.rdb.RdbValue;
@@ -18,10 +18,10 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param connection to the node; it has selected the database, and awaits no reply
  * @param memory the guard of that connection
  */
-public record PartSender(Connection connection, TargetMemory memory) {
+record PartSender(Connection connection, TargetMemory memory) {
 
     /** A node with an older replica does not compress, whatever its directive says, and refuses parts. */
-    public boolean isAccepted() throws IOException {
+    boolean isAccepted() throws IOException {
         return InfoText.parse(connection.text("INFO", "memory")).number("compression_slots") > 0;
     }
 
@@ -30,7 +30,7 @@ public record PartSender(Connection connection, TargetMemory memory) {
      *
      * @param expiryMs unix time; negative for none
      */
-    public Frame send(byte[] key, RdbValue value, long expiryMs, boolean replace) throws IOException {
+    Frame send(byte[] key, RdbValue value, long expiryMs, boolean replace) throws IOException {
         return StagedRestore.run(key, Long.toHexString(ThreadLocalRandom.current().nextLong()),
                 (temporary, receiver) -> RestoreParts.write(temporary, value, request -> sendPart(temporary, request, receiver)),
                 expiryMs, replace, request -> memory.callAll(List.<Object[]>of(request.toArray()), 0).getFirst());

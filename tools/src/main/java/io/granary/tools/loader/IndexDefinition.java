@@ -1,4 +1,4 @@
-package io.granary.tools.importing;
+package io.granary.tools.loader;
 
 import com.google.common.collect.ImmutableMap;
 import io.granary.resp.Frame;

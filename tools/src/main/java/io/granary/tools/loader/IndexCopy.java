@@ -1,14 +1,15 @@
-package io.granary.tools.importing;
+package io.granary.tools.loader;
 
 import static io.granary.node.config.Latin1.bytes;
 
 import io.granary.modules.search.index.Catalog;
+import io.granary.node.shared.SavedState;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
-import io.granary.tools.cluster.Reason;
+import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,26 +23,29 @@ import java.util.TreeSet;
  * Copies the definitions of search indexes with their synonyms and aliases, and dictionaries. The target makes each index from its own
  * keys. Redis does not list aliases and dictionaries, so the user names them; Granary has the lists in reserved keys.
  */
-final class IndexCopy {
+public final class IndexCopy {
 
     private final Connection source;
-    private final Target target;
+    private final Connection target;
     private final boolean replace;
     private final List<String> names;
+    private final SideStateCheck check;
     private final List<String> copied = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
 
     /**
      * Creates a copy that has not begun.
      *
+     * @param target a node of the cluster, which shares its indexes with the others, or a standalone server
      * @param replace whether to replace indexes of the target that have the same name and another definition
      * @param names those of aliases and dictionaries that the server may not list
+     * @param check gets what was not copied
      */
-    IndexCopy(Connection source, Target target, boolean replace, List<String> names) {
+    public IndexCopy(Connection source, Connection target, boolean replace, List<String> names, SideStateCheck check) {
         this.source = source;
         this.target = target;
         this.replace = replace;
         this.names = names;
+        this.check = check;
     }
 
     /** A request that copies something. */
@@ -50,22 +54,31 @@ final class IndexCopy {
         void run() throws IOException;
     }
 
+    private void fail(String text) {
+        check.found(SideState.INDEXES, text);
+    }
+
     private boolean attempt(String what, Step step) throws IOException {
         try {
             step.run();
             return true;
         } catch (ErrorReply refusal) {
-            problems.add(what + " is not copied: " + refusal.getMessage()
-                    + (refusal.says(ErrorText.NAME_TAKEN) ? "; --replace overwrites the one that is there" : ""));
+            fail(what + " is not copied: " + refusal.getMessage()
+                    + (refusal.says(ErrorText.NAME_TAKEN) ? "; drop the one that is there" : ""));
             return false;
         }
     }
 
-    /** @param listsNames whether the server lists its aliases and dictionaries */
-    void run(boolean listsNames) throws IOException {
+    /**
+     * Returns the names of the indexes that the target has now.
+     *
+     * @param info of the source
+     */
+    public List<String> run(InfoText info) throws IOException {
+        boolean listsNames = !info.text("granary_version").isEmpty();
         List<Frame> indexes = indexes();
         if (!indexes.isEmpty() && !listsNames && names.isEmpty()) {
-            problems.add("aliases of search indexes and dictionaries are not copied, because the server does not list them. "
+            check.warn("aliases of search indexes and dictionaries are not copied, because the server does not list them. "
                     + "If it has some, name them with --search-names");
         }
         for (Frame frame : indexes) {
@@ -76,10 +89,10 @@ final class IndexCopy {
             }
         }
         Set<String> aliases = new TreeSet<>(names);
-        fields(ReservedKeys.INDEXES).stream().filter(field -> field.startsWith(Catalog.ALIAS))
-                .forEach(field -> aliases.add(field.substring(Catalog.ALIAS.length())));
         Set<String> dictionaries = new TreeSet<>(names);
-        dictionaries.addAll(fields(Catalog.DICTIONARY_NAMES));
+        if (listsNames) {
+            attempt("the list of aliases and dictionaries", () -> list(info, aliases, dictionaries));
+        }
         Set<String> unknown = new LinkedHashSet<>(names);
         for (String alias : aliases) {
             String index = indexOf(source, alias);
@@ -95,7 +108,8 @@ final class IndexCopy {
                 attempt("the dictionary " + dictionary, () -> send(dictionary, "FT.DICTADD", List.of(), words));
             }
         }
-        unknown.forEach(name -> problems.add("the server has no alias and no dictionary " + name));
+        unknown.forEach(name -> check.warn("the server has no alias and no dictionary " + name));
+        return copied;
     }
 
     /** The indexes of the server. A server without the search module has none. */
@@ -104,19 +118,21 @@ final class IndexCopy {
             return source.call("FT._LIST").items();
         } catch (ErrorReply refusal) {
             if (!refusal.says(ErrorText.UNKNOWN_COMMAND)) {
-                problems.add("the server does not tell its search indexes: " + refusal.getMessage());
+                fail("the server does not tell its search indexes: " + refusal.getMessage());
             }
             return List.of();
         }
     }
 
-    /** The fields of a reserved hash. Only Granary has it. */
-    private List<String> fields(String key) throws IOException {
-        try {
-            return source.call("HKEYS", key).items().stream().map(Frame::text).toList();
-        } catch (ErrorReply refusal) {
-            problems.add("the server does not tell its aliases and dictionaries: " + Reason.of(refusal));
-            return List.of();
+    private void list(InfoText info, Set<String> aliases, Set<String> dictionaries) throws IOException {
+        if (info.text("cluster_enabled").equals("1")) {
+            SavedState shared = SavedState.parse(bytes(source.text("CLUSTER", "SHARED")));
+            aliases.addAll(shared.aliases().keySet());
+            dictionaries.addAll(shared.dictionaries().keySet());
+        } else {
+            source.call("HKEYS", ReservedKeys.INDEXES).items().stream().map(Frame::text).filter(field -> field.startsWith(Catalog.ALIAS))
+                    .forEach(field -> aliases.add(field.substring(Catalog.ALIAS.length())));
+            source.call("HKEYS", Catalog.DICTIONARY_NAMES).items().forEach(field -> dictionaries.add(field.text()));
         }
     }
 
@@ -134,40 +150,35 @@ final class IndexCopy {
             return source.call("FT.DICTDUMP", bytes(dictionary)).items();
         } catch (ErrorReply refusal) {
             if (!refusal.says(ErrorText.NO_SUCH_DICTIONARY) && !refusal.says(ErrorText.UNKNOWN_COMMAND)) {
-                problems.add("the server does not tell the words of the dictionary " + dictionary + ": " + refusal.getMessage());
+                fail("the server does not tell the words of the dictionary " + dictionary + ": " + refusal.getMessage());
             }
             return List.of();
         }
     }
 
-    private Connection place(String name) throws IOException {
-        return target.line(target.place(bytes(name), 0)).connection();
-    }
-
     private void copy(String name) throws IOException {
-        Connection there = place(name);
         List<String> definition = IndexDefinition.of(source.call("FT.INFO", bytes(name)));
         try {
-            create(there, name, definition);
+            create(name, definition);
         } catch (ErrorReply refusal) {
             // an interrupted import may have created it
             if (!refusal.says(ErrorText.NAME_TAKEN)) {
                 throw refusal;
             }
-            if (!IndexDefinition.of(there.call("FT.INFO", bytes(name))).equals(definition)) {
+            if (!IndexDefinition.of(target.call("FT.INFO", bytes(name))).equals(definition)) {
                 if (!replace) {
                     throw refusal;
                 }
-                there.call("FT.DROPINDEX", bytes(name));
-                create(there, name, definition);
+                target.call("FT.DROPINDEX", bytes(name));
+                create(name, definition);
             }
         }
     }
 
-    private static void create(Connection there, String name, List<String> definition) throws IOException {
+    private void create(String name, List<String> definition) throws IOException {
         List<Object> request = new ArrayList<>(List.of("FT.CREATE", bytes(name)));
         definition.forEach(word -> request.add(bytes(word)));
-        there.call(request.toArray());
+        target.call(request.toArray());
     }
 
     private void copySynonyms(String index) throws IOException {
@@ -184,9 +195,8 @@ final class IndexCopy {
     }
 
     private void copyAlias(String alias, String index) throws IOException {
-        Connection there = place(index);
-        if (!indexOf(there, alias).equals(index)) {
-            there.call(replace ? "FT.ALIASUPDATE" : "FT.ALIASADD", bytes(alias), bytes(index));
+        if (!indexOf(target, alias).equals(index)) {
+            target.call(replace ? "FT.ALIASUPDATE" : "FT.ALIASADD", bytes(alias), bytes(index));
         }
     }
 
@@ -194,16 +204,6 @@ final class IndexCopy {
         List<Object> request = new ArrayList<>(List.of(command, bytes(name)));
         arguments.forEach(argument -> request.add(bytes(argument)));
         words.forEach(word -> request.add(bytes(word.text())));
-        place(name).call(request.toArray());
-    }
-
-    /** The names of the indexes that the target has now. */
-    List<String> copied() {
-        return copied;
-    }
-
-    /** What was not copied, with the reason. */
-    List<String> problems() {
-        return problems;
+        target.call(request.toArray());
     }
 }

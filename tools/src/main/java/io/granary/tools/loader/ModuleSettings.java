@@ -1,0 +1,126 @@
+package io.granary.tools.loader;
+
+import io.granary.node.config.ModuleOptions;
+import io.granary.resp.Frame;
+import io.granary.slots.command.TimeSeriesSettings;
+import io.granary.tools.client.Connection;
+import io.granary.tools.client.Replies;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the module settings of a source with those of the cluster. Redis 8 has them as directives. Before that, they were options of
+ * {@code loadmodule}, which only MODULE LIST shows.
+ */
+final class ModuleSettings {
+
+    private static final String SERIES = "timeseries";
+    private static final String COMPACTIONS = "ts-compaction-policy";
+
+    /** @param usual the default of Redis, which Granary applies too if it lacks the directive */
+    private record Setting(String directive, String module, String usual) {}
+
+    /** The settings that change what a command stores or finds. */
+    private static final List<Setting> SETTINGS = List.of(
+            new Setting(COMPACTIONS, SERIES, ""),
+            new Setting("ts-retention-policy", SERIES, "0"),
+            new Setting("ts-duplicate-policy", SERIES, "block"),
+            new Setting("ts-ignore-max-time-diff", SERIES, "0"),
+            new Setting("ts-ignore-max-val-diff", SERIES, "0"),
+            new Setting("search-default-dialect", "search", "1"),
+            new Setting("bf-error-rate", "bf", "0.01"),
+            new Setting("bf-initial-size", "bf", "100"),
+            new Setting("bf-expansion-factor", "bf", "2"),
+            new Setting("cf-initial-size", "bf", "1024"),
+            new Setting("cf-bucket-size", "bf", "2"),
+            new Setting("cf-max-iterations", "bf", "20"),
+            new Setting("cf-expansion-factor", "bf", "1"),
+            new Setting("cf-max-expansions", "bf", "32"));
+
+    /** {@link ModuleOptions} lacks these options, because Granary lacks their directives. */
+    private static final Map<String, String> BLOOM_OPTIONS =
+            Map.of("ERROR_RATE", "bf-error-rate", "INITIAL_SIZE", "bf-initial-size", "CF_MAX_EXPANSIONS", "cf-max-expansions");
+
+    private ModuleSettings() {}
+
+    /**
+     * Reports each setting that the source has changed and the cluster lacks.
+     *
+     * @param hasSeries whether the source has time series. Then the cluster must also keep the defaults that the source has kept
+     */
+    static void compare(Connection source, Connection target, boolean hasSeries, SideStateCheck check) throws IOException {
+        Map<String, List<String>> options = options(source);
+        List<Frame> atSource = directives(source);
+        List<Frame> atTarget = directives(target);
+        for (int i = 0; i < SETTINGS.size(); i++) {
+            Setting setting = SETTINGS.get(i);
+            String theirs = value(atSource.get(i));
+            theirs = theirs == null ? option(setting, options.get(setting.module)) : theirs;
+            String ours = Objects.requireNonNullElse(value(atTarget.get(i)), setting.usual);
+            boolean inUse = hasSeries && setting.module.equals(SERIES);
+            if (theirs == null) {
+                if (inUse && setting.directive.equals(COMPACTIONS)) {
+                    check.warn("the old server does not show the settings of its time series. Compare them with CONFIG GET ts-* here");
+                }
+            } else if (!areEqual(theirs, ours) && (inUse || !areEqual(theirs, setting.usual))) {
+                check.found(SideState.SETTINGS, setting.directive + " is '" + theirs + "' at the old server, and '" + ours + "' here. "
+                        + (value(atTarget.get(i)) == null ? "The cluster does not show or have this directive"
+                                : "Give all nodes the same value with CONFIG SET"));
+            }
+        }
+    }
+
+    private static List<Frame> directives(Connection server) throws IOException {
+        return server.callAll(SETTINGS.stream().map(setting -> new Object[] {"CONFIG", "GET", setting.directive}).toList());
+    }
+
+    /** Null if the server does not have the directive, or the user may not ask. */
+    private static @Nullable String value(Frame reply) {
+        return reply instanceof Frame.Array(List<Frame> pair) && pair.size() == 2 ? Replies.texts(reply).get(pair.getFirst().text())
+                : null;
+    }
+
+    /** The options of each module that shows them. */
+    private static Map<String, List<String>> options(Connection server) throws IOException {
+        Map<String, List<String>> options = new HashMap<>();
+        if (server.callAll(List.<Object[]>of(new Object[] {"MODULE", "LIST"})).getFirst() instanceof Frame.Array(List<Frame> modules)) {
+            for (Frame module : modules) {
+                Map<String, Frame> facts = Replies.map(module);
+                if (facts.get("name") instanceof Frame name && facts.get("args") instanceof Frame.Array(List<Frame> words)) {
+                    options.put(name.text().toLowerCase(Locale.ROOT), words.stream().map(Frame::text).toList());
+                }
+            }
+        }
+        return options;
+    }
+
+    /** @param words null if the options of the module are unknown */
+    private static @Nullable String option(Setting setting, @Nullable List<String> words) {
+        if (words == null) {
+            return null;
+        }
+        return IntStream.range(1, words.size())
+                .filter(i -> setting.directive.equals(BLOOM_OPTIONS.get(words.get(i - 1).toUpperCase(Locale.ROOT)))).mapToObj(words::get)
+                .findFirst().orElse(ModuleOptions.of(setting.module, words).directives().getOrDefault(setting.directive, setting.usual));
+    }
+
+    private static boolean areEqual(String one, String other) {
+        return normalized(one).equals(normalized(other));
+    }
+
+    /** Redis reports 0 as 0.000000, and spells the rules of a policy anew. */
+    private static String normalized(String value) {
+        if (value.matches("\\d+([.]\\d+)?")) {
+            return new BigDecimal(value).stripTrailingZeros().toPlainString();
+        }
+        List<TimeSeriesSettings.Compaction> rules = TimeSeriesSettings.Compaction.parse(value);
+        return (rules == null ? value : rules.toString()).toLowerCase(Locale.ROOT);
+    }
+}
