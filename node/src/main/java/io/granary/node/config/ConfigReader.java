@@ -25,6 +25,9 @@ final class ConfigReader {
 
     private static final String PROTECTED_MODE = "protected-mode";
 
+    /** Lines that were copied from a web page may have it in place of a space. */
+    private static final String NO_BREAK_SPACE = Latin1.ofUtf8("\u00a0");
+
     /** Directives that this class reads itself. */
     private static final Set<String> SPECIAL = Set.of(
             "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands", "include", "rename-command", "user",
@@ -186,7 +189,8 @@ final class ConfigReader {
             }
         } catch (BadValueException refused) {
             if (!name.startsWith("search-") || setting == null || values.isEmpty()) {
-                throw ConfigFileException.badLine(number, line, refused.getMessage(), source.place(number) + cause(setting, name));
+                throw ConfigFileException.badLine(number, line, refused.getMessage(), source.place(number)
+                        + (line.contains(NO_BREAK_SPACE) ? ": the line contains a no-break space" : cause(setting, name)));
             }
             // version 0.3.0 started with any value of these directives
             configuration.noteWithoutEffect("the invalid value of " + name);

@@ -201,6 +201,7 @@ class ConfigReaderTest {
         assertPlace(() -> read("port 1", "include " + inner),
                 inner + ", line 3: there is no directive 'requirepas'; did you mean 'requirepass'?");
         assertPlace(() -> read("", "port 1 2"), folder.resolve("node.conf") + ", line 2");
+        assertPlace(() -> read("loadmodule\u00a0rejson.so"), folder.resolve("node.conf") + ", line 1: the line contains a no-break space");
         assertPlace(() -> read("colour blue"), folder.resolve("node.conf") + ", line 1: there is no directive 'colour'");
         assertPlace(() -> Configuration.of(ServerArguments.of("--port", "x"), InputStream.nullInputStream()), "the arguments");
     }
