@@ -1,6 +1,7 @@
 package io.granary.node.features.undo;
 
 import io.granary.modules.DataTypes;
+import io.granary.modules.timeseries.storage.Series;
 import io.granary.node.commands.ValuePayload;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.RdbException;
@@ -62,6 +63,12 @@ record FlushedKey(DetachedTable table, long address, MemorySegment name, boolean
 
     static boolean isDamaged(SlotStore store, long record) {
         return !ValueCheck.isIntact(DataTypes.KINDS.of(store, record), store, record);
+    }
+
+    /** Whether it is the source of a compaction rule. The lock of its slot is held. */
+    static boolean hasRules(SlotStore store, long record) {
+        return store.type(record) == ValueType.TIME_SERIES.code && !isDamaged(store, record)
+                && !Series.of(store, record, store.newTrees().bytes()).links().rules().isEmpty();
     }
 
     /** The RESTORE that writes the key. The lock of its former slot is held. */

@@ -68,13 +68,18 @@ final class KeyReturn {
     /** Where RESTORE has its payload. */
     private static final int PAYLOAD = 3;
 
-    /** How one pass over a table stores its keys. */
+    /** Which keys one pass over a table stores. Each pass meets the keys that the earlier ones have left. */
     private enum Pass {
-        /** Under their own names, unless they exist. */
-        MISSING,
-        REPLACING,
-        /** The keys that the pass before has left, under the prefix. */
-        COPYING
+        WITHOUT_RULES,
+        /** They follow their destinations, because a sample of the application would remove a rule that has none. */
+        WITH_RULES,
+        /** The keys that exist again, under the prefix. */
+        COPYING;
+
+        /** The lock of the slot is held. */
+        boolean leavesOut(SlotStore store, long record) {
+            return this != COPYING && FlushedKey.hasRules(store, record) != (this == WITH_RULES);
+        }
     }
 
     /** A key on its way to the owner of its slot, which is null for this node. */
@@ -91,6 +96,8 @@ final class KeyReturn {
     /** The stores of which a table was taken. */
     private final Set<SlotStore> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private final List<String> namedConflicts = new CopyOnWriteArrayList<>();
+    /** Whether the keys of the present table overwrite those that exist. */
+    private boolean replacing;
     private volatile boolean running = true;
     private volatile long endedMs;
     private volatile boolean stopped;
@@ -216,10 +223,12 @@ final class KeyReturn {
 
     /** Only the latest flush of a store replaces keys. An earlier one would overwrite what has just come back. */
     private void bringBack(DetachedTable table, BackgroundCommands commands, MovedKeys moved) {
-        Pass first = options.replace() && visited.add(table.store()) ? Pass.REPLACING : Pass.MISSING;
-        if (walk(table, first, commands, moved) && options.prefix() != null) {
+        replacing = options.replace() && visited.add(table.store());
+        for (Pass pass : Pass.values()) {
             table.rewind();
-            walk(table, Pass.COPYING, commands, moved);
+            if ((pass == Pass.COPYING && options.prefix() == null) || !walk(table, pass, commands, moved)) {
+                return;
+            }
         }
     }
 
@@ -231,8 +240,12 @@ final class KeyReturn {
             ClusterView cluster = view.get();
             boolean away = cluster != null && !cluster.isMine(store.slot());
             if (away && (!options.moved() || cluster.owner(store.slot()) == null || !keyspace.numbers().areDistributed(store.database()))) {
-                elsewhere += table.size();
+                countAsElsewhere(table);
                 return false;
+            }
+            if (pass == Pass.WITH_RULES && store.type(table.first()) != ValueType.TIME_SERIES.code) {
+                table.skipFirst();
+                continue;
             }
             String refusal;
             try {
@@ -246,13 +259,20 @@ final class KeyReturn {
             if (refusal.isEmpty()) {
                 progressNanos = clock.nanos();
             } else if (clock.nanos() - progressNanos > TIMEOUT_NANOS) {
-                elsewhere += away ? table.size() : 0;
+                if (away) {
+                    countAsElsewhere(table);
+                }
                 stop(refusal);
             } else {
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
         return !stopped;
+    }
+
+    private void countAsElsewhere(DetachedTable table) {
+        table.rewind();
+        elsewhere += table.size();
     }
 
     // ---- keys of this node's slots
@@ -292,8 +312,10 @@ final class KeyReturn {
             if (record == SlotStore.NONE || FlushedKey.needsParts(table.store(), record)) {
                 return;
             }
-            if (!discardIfUnusable(table, record)) {
-                bytes += writeOne(FlushedKey.of(table, record, pass == Pass.REPLACING), pass, commands, arena);
+            if (pass.leavesOut(table.store(), record)) {
+                table.skipFirst();
+            } else if (!discardIfUnusable(table, record)) {
+                bytes += writeOne(FlushedKey.of(table, record, replacing), pass, commands, arena);
             }
         }
     }
@@ -312,7 +334,7 @@ final class KeyReturn {
         } else if (!exists(refusal)) {
             stop(refusal);
         } else {
-            existing(key, pass, ReturnedIndexes.merge(key, pass == Pass.REPLACING, commands, arena)
+            existing(key, pass, ReturnedIndexes.merge(key, replacing, commands, arena)
                     || key.equalsSuccessor(words.get(PAYLOAD), arena));
         }
         return request.size();
@@ -342,10 +364,14 @@ final class KeyReturn {
             try {
                 long bytes = 0;
                 for (long record : table.first(MovedKeys.REQUESTS_MAX)) {
-                    if (bytes >= BYTES_UNDER_ONE_LOCK || FlushedKey.needsParts(store, record)) {
+                    boolean leftOut = pass.leavesOut(store, record);
+                    // a table can skip only its first record
+                    if (bytes >= BYTES_UNDER_ONE_LOCK || FlushedKey.needsParts(store, record) || (leftOut && !shipments.isEmpty())) {
                         break;
                     }
-                    if (!discardIfUnusable(table, record)) {
+                    if (leftOut) {
+                        table.skipFirst();
+                    } else if (!discardIfUnusable(table, record)) {
                         shipments.add(shipment(table, record, pass, arena));
                         requests.add(shipments.getLast().key().restore(arena));
                         bytes += requests.getLast().stream().mapToLong(MemorySegment::byteSize).sum();
@@ -370,7 +396,7 @@ final class KeyReturn {
             stop(OTHER_DATA);
             throw new IOException(OTHER_DATA);
         }
-        FlushedKey key = FlushedKey.of(table, record, pass == Pass.REPLACING);
+        FlushedKey key = FlushedKey.of(table, record, replacing);
         MemorySegment prefix = options.prefix();
         if (pass == Pass.COPYING && prefix != null) {
             key = key.withPrefix(prefix, options.withLabels(), arena);

@@ -356,6 +356,26 @@ class FlushUndoTest {
         }
     }
 
+    /** A sample that closes a bucket would remove a rule whose destination is not back yet. */
+    @Test
+    void theSourceOfARuleComesBackAfterItsDestination() {
+        int rules = 40;
+        try (LiveServer server = TestNode.start("--notify-keyspace-events", "Eg"); Connection client = server.connect();
+                Connection events = server.connect()) {
+            for (int i = 0; i < rules; i++) {
+                run(client, "TS.CREATE source" + i, "TS.CREATE sums" + i, "TS.CREATERULE source%d sums%<d AGGREGATION sum 10".formatted(i));
+            }
+            run(client, "FLUSHALL", "TS.CREATE sums0");
+            events.ask("SUBSCRIBE", "__keyevent@0__:restore");
+
+            assertThat(undo(client)).isEqualTo(2 * rules - 1);
+
+            List<String> order = Stream.generate(() -> events.frame().items().getLast().text()).limit(2 * rules - 1).toList();
+            assertThat(order.subList(0, rules - 1)).allMatch(key -> key.startsWith("sums"));
+            assertThat(number(client, "conflicts")).isEqualTo(1);
+        }
+    }
+
     @Test
     void eachReplacementGoesOneFlushBack() {
         try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
