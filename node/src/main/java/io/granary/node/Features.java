@@ -18,6 +18,7 @@ import io.granary.node.features.search.LinkFile;
 import io.granary.node.features.search.LocalIndexes;
 import io.granary.node.features.search.SearchService;
 import io.granary.node.features.sentinel.SentinelPort;
+import io.granary.node.features.series.DroppedRuleLog;
 import io.granary.node.features.series.LabelQueries;
 import io.granary.node.features.source.KeySources;
 import io.granary.node.features.undo.FlushUndo;
@@ -63,15 +64,17 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         NodeFeature series = new LabelQueries(storage.keyspace(), new LabelQueries.Services(
                 peers::view, base.condition(), copies.replication()::linked, peers.nodes(), () -> node.services().reads(), node::allocator,
                 () -> node.services().callSettings(), base.clock(), base.faults()));
+        NodeFeature rules = new DroppedRuleLog(storage.keyspace().droppedRules(), base.log(), base.clock());
         if (!base.clustered()) {
-            return new Features(List.of(following, sources, indexes, series, undo, compare, sentinel, compression), sourcedKeys, null);
+            return new Features(
+                    List.of(following, sources, indexes, series, rules, undo, compare, sentinel, compression), sourcedKeys, null);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
                 base.faults(), linkFile(base, "search-links-cluster"), () -> node.services().callSettings());
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
-        return new Features(List.of(following, sources, indexes, search, series, undo, compare, balance, sentinel, compression),
+        return new Features(List.of(following, sources, indexes, search, series, rules, undo, compare, balance, sentinel, compression),
                 sourcedKeys,
                 search.answers());
     }

@@ -362,6 +362,8 @@ final class Compactions {
             for (Rule rule : links.rules()) {
                 if (update.test(rule)) {
                     kept.add(rule);
+                } else {
+                    call.keyspace().droppedRules().add(links.key(), rule.destination());
                 }
             }
             source.links(new Links(links.key(), links.source(), kept));

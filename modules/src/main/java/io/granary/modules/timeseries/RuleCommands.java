@@ -146,6 +146,7 @@ public final class RuleCommands {
             if (Math.max(links.bytes(), labels.stream().mapToLong(Label::bytes).sum()) > Series.METADATA_BYTES_MAX
                     || !createDestination(call, source, links, new SeriesDefinition(options, labels))) {
                 rules.removeLast();
+                call.keyspace().droppedRules().add(key, name);
             }
         }
     }

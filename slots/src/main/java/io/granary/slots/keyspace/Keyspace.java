@@ -62,6 +62,7 @@ public final class Keyspace implements AutoCloseable {
     private final Deliveries deliveries = new Deliveries(this);
     private final RandomKeys randomKeys = new RandomKeys(this);
     private final KeyEvents events = new KeyEvents();
+    private final DroppedRules droppedRules = new DroppedRules();
     private final HeapShare heapShare = new HeapShare(HeapLimit.SEARCHES);
 
     /** The number of snapshots that have begun. Only the thread that begins a snapshot changes it. */
@@ -124,6 +125,10 @@ public final class Keyspace implements AutoCloseable {
     /** Marks the cursors that clients get. */
     public CursorMark cursors() {
         return keyHash.cursors();
+    }
+
+    public DroppedRules droppedRules() {
+        return droppedRules;
     }
 
     /** The part of the Java heap for the results of long commands. */

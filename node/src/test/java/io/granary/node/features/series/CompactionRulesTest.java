@@ -50,6 +50,20 @@ class CompactionRulesTest {
     }
 
     @Test
+    void aRuleWithoutADestinationIsLogged() throws IOException {
+        start();
+        run(writer, "DEL sums", "TS.ADD raw 10 1");
+        await().untilAsserted(() -> assertThat(node.log()).contains("were dropped: 1, such as \"raw\" -> \"sums\""));
+    }
+
+    @Test
+    void aRuleThatThePolicySkipsIsLogged() throws IOException {
+        start("--ts-compaction-policy", "max:1m:0");
+        run(writer, "SET new_MAX_1 taken", "TS.ADD new 1 1");
+        await().untilAsserted(() -> assertThat(node.log()).contains("were dropped: 1, such as \"new\" -> \"new_MAX_1\""));
+    }
+
+    @Test
     void watchSeesTheDestination() throws IOException {
         start();
         run(observer, "WATCH sums", "MULTI", "PING");
