@@ -6,7 +6,6 @@ import io.granary.modules.timeseries.storage.Buckets;
 import io.granary.modules.timeseries.storage.Rule;
 import io.granary.modules.timeseries.storage.Sample;
 import io.granary.modules.timeseries.storage.Series;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +23,7 @@ public final class OpenBuckets {
 
     /** Whether the state of an aggregator is more than its result. */
     public static boolean needsSamples(Aggregator aggregator) {
-        return switch (aggregator) {
-            case MIN, MAX, SUM, FIRST, LAST, COUNT, COUNT_NAN, COUNT_ALL -> false;
-            case AVG, RANGE, STD_P, STD_S, VAR_P, VAR_S, TWA -> true;
-        };
+        return Accumulator.ofResult(aggregator, 0) == null;
     }
 
     /**
@@ -52,7 +48,7 @@ public final class OpenBuckets {
             return opened(rule, start, result);
         }
         // the first bucket of a rule does not know the sample before it
-        return Stream.of(true, false).map(preceded -> fromSamples(rule, source, preceded)).filter(Objects::nonNull)
+        return Stream.of(true, false).flatMap(preceded -> Stream.ofNullable(fromSamples(rule, source, preceded)))
                 .filter(rebuilt -> isClose(rebuilt.accumulator().result(), latest.value())).findFirst().orElse(null);
     }
 

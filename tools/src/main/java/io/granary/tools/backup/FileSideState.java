@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
 final class FileSideState implements RdbVisitor {
 
     private static final String INDEXES_OF_REDIS = "ft_index0";
+    private static final String DICTIONARIES_OF_REDIS = "scdtype00";
     private static final byte[] CATALOG = Latin1.bytes(ReservedKeys.INDEXES);
     private static final String CREATE_FIRST = ". Create them with FT.CREATE first; they will index the keys as these arrive";
 
@@ -97,6 +98,10 @@ final class FileSideState implements RdbVisitor {
     @Override
     public void moduleData(ModuleNote note) throws IOException {
         if (note.isEmpty() || !choice.includesSharedState()) {
+            return;
+        }
+        if (note.type().equals(DICTIONARIES_OF_REDIS)) {
+            check.found(SideState.INDEXES, "Granary cannot read " + note + " in a file of Redis. Add the words with FT.DICTADD");
             return;
         }
         if (!note.type().equals(INDEXES_OF_REDIS)) {

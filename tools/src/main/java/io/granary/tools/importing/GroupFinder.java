@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** Finds out which keys of a server have to move together, and reads all that their payloads lack. For one thread. */
 final class GroupFinder {
@@ -56,8 +57,8 @@ final class GroupFinder {
     Groups watch(List<String> names, LongSupplier clockMs) throws IOException {
         List<LoadedKey> keys = source.watch(names, clockMs);
         Map<String, Links> links = readsRules ? SeriesLinks.read(source.connection()::callAll, series(keys)) : Map.of();
-        Map<String, Links> sources = SeriesLinks.read(
-                source.connection()::callAll, links.values().stream().map(Links::source).filter(Objects::nonNull).distinct().toList());
+        List<String> feeders = links.values().stream().flatMap(each -> Stream.ofNullable(each.source())).distinct().toList();
+        Map<String, Links> sources = SeriesLinks.read(source.connection()::callAll, feeders);
         List<String> further = links.values().stream().flatMap(each -> rulesWithinSlot(each).stream()).map(Rule::destination).toList();
         Iterator<LoadedKey> destinations = source.watch(further, clockMs).iterator();
 

@@ -26,10 +26,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Moves batches of keys from a server to their owners. The comment of the package shows the steps of a batch. A key that the cluster
@@ -59,6 +59,8 @@ final class KeyMover implements KeyLoader.Listener, AutoCloseable {
 
     // what has become of the keys of the present attempt
     private final Set<String> arrived = new HashSet<>();
+    /** The keys that the cluster had before with an equal value, and that the server keeps. They are never withdrawn. */
+    private final Set<String> earlierCopies = new HashSet<>();
     /** The keys that need another attempt, with the reason. */
     private final Map<String, String> unsettled = new HashMap<>();
     /** The keys that stay at the server, with the reason. */
@@ -110,6 +112,7 @@ final class KeyMover implements KeyLoader.Listener, AutoCloseable {
 
     private List<Retry> attempt(List<String> names, TargetDatabase database) throws IOException {
         arrived.clear();
+        earlierCopies.clear();
         unsettled.clear();
         refused.clear();
         byte[] any = Latin1.bytes(names.getFirst());
@@ -201,10 +204,11 @@ final class KeyMover implements KeyLoader.Listener, AutoCloseable {
         List<KeyGroup> complete = new ArrayList<>();
         List<Retry> retries = new ArrayList<>();
         placed.addAll(arrived);
+        placed.removeAll(earlierCopies);
         for (KeyGroup group : groups) {
             List<String> names = group.names();
             Optional<String> refusal = names.stream().filter(refused::containsKey).findFirst();
-            Optional<String> reason = names.stream().map(unsettled::get).filter(Objects::nonNull).findFirst();
+            Optional<String> reason = names.stream().flatMap(key -> Stream.ofNullable(unsettled.get(key))).findFirst();
             if (refusal.isPresent()) {
                 String linked = "a compaction rule links it to '" + Refusals.shown(Latin1.bytes(refusal.get())) + "'";
                 names.forEach(key -> refusals.add(Latin1.bytes(key), refused.getOrDefault(key, linked)));
@@ -295,6 +299,8 @@ final class KeyMover implements KeyLoader.Listener, AutoCloseable {
             refused.put(key.text(), "the cluster has another value; --replace overwrites it");
         } else if (unfinished != null && !unfinished.contains(key.name())) {
             refused.put(key.text(), "the cluster has an equal value, but the key may be a new one; --replace overwrites it");
+        } else if (unfinished == null) {
+            earlierCopies.add(key.text());
         }
         return !refused.containsKey(key.text());
     }

@@ -29,7 +29,8 @@ public final class AttributeReader {
             Frame reply = server.callAll(List.<Object[]>of(question(attribute, ANY_KEY))).getFirst();
             if (!(reply instanceof ErrorFrame error) || ErrorText.NO_SUCH_KEY.isIn(error.message())) {
                 readable.add(attribute);
-            } else if (!ErrorText.UNKNOWN_WORD.isIn(error.message())) {
+            } else if (!error.code().equals("ERR")) {
+                // servers and proxies have different texts for an unknown command, but all have that code
                 denied.put(attribute, error.message());
             }
         }

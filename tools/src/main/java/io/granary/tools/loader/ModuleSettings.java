@@ -93,7 +93,8 @@ final class ModuleSettings {
         if (server.callAll(List.<Object[]>of(new Object[] {"MODULE", "LIST"})).getFirst() instanceof Frame.Array(List<Frame> modules)) {
             for (Frame module : modules) {
                 Map<String, Frame> facts = Replies.map(module);
-                if (facts.get("name") instanceof Frame name && facts.get("args") instanceof Frame.Array(List<Frame> words)) {
+                Frame name = facts.get("name");
+                if (name != null && facts.get("args") instanceof Frame.Array(List<Frame> words)) {
                     options.put(name.text().toLowerCase(Locale.ROOT), words.stream().map(Frame::text).toList());
                 }
             }

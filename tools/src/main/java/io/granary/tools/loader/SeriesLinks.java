@@ -28,7 +28,7 @@ public final class SeriesLinks {
     /** Whether a server has time series at all. */
     public static boolean areKnown(Connection server) throws IOException {
         Frame reply = server.callAll(List.<Object[]>of(new Object[] {"TS.INFO"})).getFirst();
-        return !(reply instanceof ErrorFrame(String message) && ErrorText.UNKNOWN_WORD.isIn(message));
+        return !(reply instanceof ErrorFrame error && error.code().equals("ERR") && !ErrorText.WRONG_ARITY.isIn(error.message()));
     }
 
     /**

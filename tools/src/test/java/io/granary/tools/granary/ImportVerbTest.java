@@ -19,7 +19,10 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -99,6 +102,44 @@ class ImportVerbTest {
                 .contains("1 key is still only at ", "key 'key:1' was refused: the cluster has another value; --replace overwrites it");
         assertThat(Run.expecting(0, "import", any, "--from", from, "--replace").out()).contains("103 keys moved");
         assertThat(held()).isEqualTo(STRINGS + 3);
+    }
+
+    @Test
+    void theKeysOfARuleStayTogetherIfOneIsRefused() throws IOException {
+        try (EmbeddedCluster series = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection server = Connection.open(Address.parse(series.node(0).address()), TIMEOUT_MS)) {
+            for (String request : List.of("TS.CREATE {m}raw", "TS.CREATE {m}sums", "TS.CREATERULE {m}raw {m}sums AGGREGATION sum 10")) {
+                server.call((Object[]) request.split(" ", -1));
+            }
+            String from = series.node(0).address();
+            Run.expecting(0, "import", any, "--from", from, "--copy");
+            server.call("TS.ADD", "{m}raw", 1, 1);
+
+            assertThat(Run.expecting(1, "import", any, "--from", from, "--copy").err()).contains("a compaction rule links it to '{m}raw'");
+            assertThat(held()).isEqualTo(2);
+            assertThat(Run.expecting(1, "import", any, "--from", from).err()).contains("2 keys are still only at");
+            assertThat(server.text("DBSIZE")).isEqualTo("2");
+            assertThat(held()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    @OwnServer
+    void aLimitThatTheClusterRefusesStopsTheImport() throws IOException {
+        for (int node = 0; node < 3; node++) {
+            tell(cluster.node(node), "ACL", "SETUSER", "default", "-limit");
+        }
+        try (EmbeddedCluster capped = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection server = Connection.open(Address.parse(capped.node(0).address()), TIMEOUT_MS)) {
+            server.call("RPUSH", "feed", "a");
+            server.call("LIMIT", "feed", "MAXLEN", 5);
+            String from = capped.node(0).address();
+
+            assertThat(Run.expecting(1, "import", any, "--from", from).err()).contains("'feed' would lose their LIMIT", "NOPERM");
+            assertThat(held()).isZero();
+            assertThat(Run.expecting(0, "import", any, "--from", from, "--leave-out", "limit").err()).contains("lost their limit");
+            assertThat(held()).isEqualTo(1);
+        }
     }
 
     /** The server refuses to delete the first batch, so these keys are on both sides. */
@@ -253,6 +294,29 @@ class ImportVerbTest {
         assertThat(Run.expecting(0, command).out()).contains("Restored 101 keys from 1 file");
         assertThat(tell(cluster.node(0), "INFO", "standalone")).contains("standalone_served:1").contains("standalone_keys:101");
         assertThat(Run.expecting(1, command).err()).contains("the cluster has 101 keys in this server; --replace");
+    }
+
+    @Test
+    @OwnServer
+    void theIndexesOfAFileOfRedisMustExistFirst(@TempDir Path folder) throws IOException {
+        // the data of the module type ft_index0 with one index, the string k, and no checksum
+        HexFormat hex = HexFormat.of();
+        byte[] rdb = hex.parseHex(hex.formatHex("REDIS0011".getBytes(StandardCharsets.US_ASCII))
+                + "f7817edfe29dd7b1d017" + "0201" + "0201" + "0503696478" + "00" + "00016b0176" + "ff" + "00".repeat(Long.BYTES));
+        String file = Files.write(folder.resolve("stack.rdb"), rdb).toString();
+
+        assertThat(Run.expecting(1, "restore", any, file).err()).contains("the search index 'idx'", "--leave-out indexes");
+        assertThat(held()).isZero();
+
+        for (int node = 0; node < 3; node++) {
+            try (Connection connection = Connection.open(Address.parse(cluster.node(node).address()), SEARCH_TIMEOUT_MS)) {
+                if (node == 0) {
+                    connection.call("FT.CREATE", "idx", "SCHEMA", "title", "TEXT");
+                }
+                await().until(() -> !connection.call("FT._LIST").items().isEmpty());
+            }
+        }
+        assertThat(Run.expecting(0, "restore", any, file).out()).contains("Restored 1 key");
     }
 
     /** The server does not know the certificates of the cluster, so only this command can bring the keys there. */
