@@ -24,7 +24,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
-import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Encoding;
@@ -111,9 +110,10 @@ public final class DumpCommands {
 
     /** Checks everything in the order of Redis before it changes an existing key. */
     private void restore(SlotCall call) {
+        PayloadMemory memory = new PayloadMemory(call);
         if (RestoredPart.isIn(call.request())) {
-            try (RdbValue part = value(call)) {
-                requireHeadroom(call, part.bytes().length(), 0);
+            try (RdbValue part = value(call, memory)) {
+                memory.requireHeadroom(KEY, part.bytes().length(), 0);
                 RestoredPart.append(call, part);
             }
             call.reply().ok();
@@ -126,7 +126,7 @@ public final class DumpCommands {
             throw Errors.BUSY_KEY;
         }
         long expiryMs = expiryMs(call, options);
-        try (RdbValue value = value(call)) {
+        try (RdbValue value = value(call, memory)) {
             call.require(value.level());
             if (!value.isInParts()) {
                 requireOfReplicas(call, value.type(), Encoding.ofKind(kind(call, value)));
@@ -134,7 +134,7 @@ public final class DumpCommands {
             if (expiryMs != NO_EXPIRY && expiryMs <= call.nowMs() && !call.settings().keepExpired()) {
                 remove(call, previous);
             } else {
-                put(call, previous, value, expiryMs, options);
+                put(call, previous, value, expiryMs, options, memory);
             }
         }
         call.reply().ok();
@@ -156,16 +156,14 @@ public final class DumpCommands {
         return ttl + baseMs;
     }
 
-    private static RdbValue value(SlotCall call) {
+    private static RdbValue value(SlotCall call, PayloadMemory memory) {
         Request request = call.request();
         if (!DumpPayload.isIntact(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD))) {
             throw Errors.err("DUMP payload version or checksum are wrong");
         }
-        // The request was admitted with its packed length. An unpacked string needs its buffer, and a copy in the value.
-        GrowingResult unpacked = GrowingResult.inPlace(call);
         try {
-            return DumpPayload.read(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD),
-                    call.settings().stringBytesMax(), length -> unpacked.add(2 * length));
+            return memory.during(() -> DumpPayload.read(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD),
+                    call.settings().stringBytesMax(), memory::beforeUnpacking));
         } catch (RdbException e) {
             throw badFormat(e);
         }
@@ -196,10 +194,11 @@ public final class DumpCommands {
         }
     }
 
-    private static void put(SlotCall call, long previous, RdbValue value, long expiryMs, RestoreOptions options) {
+    private static void put(SlotCall call, long previous, RdbValue value, long expiryMs, RestoreOptions options, PayloadMemory memory) {
         int formerType = call.formerType(call.store(), previous);
         long replacedBytes = previous == SlotStore.NONE ? 0 : call.store().plainMemoryUsage(previous);
-        long record = value.isInParts() ? putParts(call, value, expiryMs, replacedBytes) : putWhole(call, value, expiryMs, replacedBytes);
+        long record = value.isInParts() ? putParts(call, value, expiryMs, replacedBytes, memory)
+                : putWhole(call, value, expiryMs, replacedBytes, memory);
         record = DataTypes.KINDS.of(value.type()).applyLimits(call.store(), record, call.hash(KEY), call.settings().limits());
         if (previous != SlotStore.NONE) {
             call.store().announce(record);
@@ -207,9 +206,8 @@ public final class DumpCommands {
         call.store().accessClock(record, options.clock(call, record));
         call.changed(KEY, "restore");
         call.replaced(call.store(), formerType, record);
-        Request request = call.request();
         if (call.recording()) {
-            if (DumpPayload.version(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD)) > REPLICAS_READ) {
+            if (isTooNewForReplicas(call.request())) {
                 ValueEffects.of(call.rewrite(ValueEffects.argc(call.store(), record)), call.store(), record);
             } else if (expiryMs != NO_EXPIRY && !options.absolute()) {
                 recordAbsolute(call, expiryMs);
@@ -217,27 +215,36 @@ public final class DumpCommands {
         }
     }
 
-    private static long putWhole(SlotCall call, RdbValue value, long expiryMs, long replacedBytes) {
+    private static boolean isTooNewForReplicas(Request request) {
+        return DumpPayload.version(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD)) > REPLICAS_READ;
+    }
+
+    /** If the replicas do not get the payload, the unpacked value is copied into the effects and into the replication log. */
+    private static int replicatedCopies(SlotCall call) {
+        return call.recording() && isTooNewForReplicas(call.request()) ? 2 : 0;
+    }
+
+    private static long putWhole(SlotCall call, RdbValue value, long expiryMs, long replacedBytes, PayloadMemory memory) {
         Request request = call.request();
-        requireHeadroom(call, value.bytes().length() <= replacedBytes ? 0 : ValueIntake.storedBytes(value) - replacedBytes, 0);
-        if (value.bytes().length() > 2 * request.extent()) {
-            call.requireMemory(value.bytes().length());
-        }
-        return DataTypes.KINDS.put(
+        long length = value.bytes().length();
+        memory.requireHeadroom(KEY, length <= replacedBytes ? 0 : ValueIntake.storedBytes(value) - replacedBytes, 0);
+        memory.requireCopies(1 + replicatedCopies(call), length);
+        return memory.during(() -> DataTypes.KINDS.put(
                 call.store(), request.bytes(), request.offset(KEY), request.length(KEY), call.hash(KEY),
-                value.bytes().segment(), 0, value.bytes().length(), kind(call, value), expiryMs);
+                value.bytes().segment(), 0, length, kind(call, value), expiryMs));
     }
 
     /** Builds a large value in a separate store, because its payload may turn out to be damaged in the middle. */
-    private static long putParts(SlotCall call, RdbValue value, long expiryMs, long replacedBytes) {
+    private static long putParts(SlotCall call, RdbValue value, long expiryMs, long replacedBytes, PayloadMemory memory) {
         SlotStore workbench = call.workbench();
         long emptyBytes = workbench.bytes();
         Request request = call.request();
         try {
-            long made = ValueIntake.insert(
+            long made = memory.during(() -> ValueIntake.insert(
                     workbench, request.bytes(), request.offset(KEY), request.length(KEY), call.hash(KEY),
                     value, call.settings().limits(), NO_EXPIRY,
-                    bytes -> requireHeadroom(call, bytes - replacedBytes, workbench.bytes() - emptyBytes));
+                    bytes -> memory.requireHeadroom(KEY, bytes - replacedBytes, workbench.bytes() - emptyBytes)));
+            memory.requireCopies(replicatedCopies(call), workbench.plainMemoryUsage(made));
             requireOfReplicas(call, value.type(), Encoding.of(workbench.encoding(made)));
             return call.move(workbench, made, call.store(), KEY, expiryMs);
         } catch (RdbException damaged) {
@@ -249,12 +256,6 @@ public final class DumpCommands {
             if (made != SlotStore.NONE) {
                 workbench.remove(made, call.hash(KEY));
             }
-        }
-    }
-
-    private static void requireHeadroom(SlotCall call, long bytes, long builtBytes) {
-        if (call instanceof NodeCall node) {
-            node.requireHeadroom(KEY, bytes, builtBytes);
         }
     }
 

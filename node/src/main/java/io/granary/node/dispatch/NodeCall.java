@@ -11,6 +11,7 @@ import io.granary.node.client.ReplyBatch;
 import io.granary.node.client.ReplyMode;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
+import io.granary.node.process.SystemLimit;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CallSettings;
@@ -438,6 +439,10 @@ public class NodeCall extends SlotCall {
                 throw full;
             }
         }
+    }
+
+    public SystemLimit systemLimit() {
+        return new SystemLimit(condition.budget());
     }
 
     @Override

@@ -78,6 +78,11 @@ public final class MemoryLimit {
         return assigned == NONE ? machineBytes : assigned;
     }
 
+    /** The limit of the cgroup; the highest number for none. */
+    long systemBytes() {
+        return systemBytes;
+    }
+
     private long assignedBytes() {
         long bytes = configured.value();
         return Math.min(systemBytes, bytes == 0 ? NONE : bytes);

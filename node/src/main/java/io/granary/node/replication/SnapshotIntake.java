@@ -5,6 +5,7 @@ import io.granary.node.condition.Restriction;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.BytePipe;
 import io.granary.node.network.PrimaryConnector;
+import io.granary.node.process.SystemLimit;
 import io.granary.node.snapshot.AnnouncedRdb;
 import io.granary.node.snapshot.LoadNotice;
 import io.granary.node.snapshot.LoadedRdb;
@@ -19,10 +20,12 @@ import io.granary.persistence.codec.Codec;
 import io.granary.persistence.codec.PlainChannel;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.memory.MemoryExhaustedException;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +61,8 @@ final class SnapshotIntake {
     private volatile Runnable afterLoad = () -> { };
     /** Whether the last attempt has run out of memory beside the old data. */
     private volatile boolean outgrown;
+    /** Whether the present attempt has been refused memory. */
+    private volatile boolean exhausted;
 
     /** Where the new data are stored while they arrive. */
     enum Way {
@@ -138,20 +143,23 @@ final class SnapshotIntake {
         // without old data, a file would save no memory
         Way way = settings.loadsHow(isEmpty(), !outgrown && (isEmpty() || room.fitsInAddition(source.memoryBytes())));
         outgrown = false;
+        exhausted = false;
         room.syncing(true);
         try {
             return switch (way) {
                 case BESIDE -> {
                     condition.restrictions().set(Restriction.ASYNC_LOADING, true);
-                    yield load(withinMemory(source), length, LoadNotice.BESIDE, swap);
+                    yield load(withinMemory(source), length, LoadNotice.BESIDE, this::outgrows, swap);
                 }
                 case ONTO_NOTHING -> load(
                         new NoticedSource(withinMemory(source), settings.unnoticedBytes(), this::haveClientsWait), length,
-                        LoadNotice.NONE, swap);
+                        LoadNotice.NONE, this::outgrows, swap);
                 case BY_FILE -> takeByFile(pipe, plain, source, receiver);
             };
-        } catch (StoppableChannel.Stopped stopped) {
-            if (closed || pipe.hasFailed()) {
+        } catch (MemoryExhaustedException full) {
+            throw new IOException("a value of the snapshot fits neither into the free memory nor on the disk", full);
+        } catch (IOException stopped) {
+            if (!exhausted || closed || pipe.hasFailed()) {
                 throw stopped;
             }
             outgrown = way == Way.BESIDE;
@@ -186,7 +194,12 @@ final class SnapshotIntake {
     }
 
     private ReadableByteChannel withinMemory(ReadableByteChannel source) {
-        return new StoppableChannel(source, room::isExhausted);
+        return new StoppableChannel(source, () -> outgrows(0));
+    }
+
+    private boolean outgrows(long bytes) {
+        exhausted = exhausted || room.lacks(bytes);
+        return exhausted;
     }
 
     private void haveClientsWait() {
@@ -194,11 +207,11 @@ final class SnapshotIntake {
         loading.notice(LoadNotice.WAIT);
     }
 
-    private boolean load(ReadableByteChannel source, long length, LoadNotice notice, Use use) throws IOException {
+    private boolean load(ReadableByteChannel source, long length, LoadNotice notice, LongPredicate refuses, Use use) throws IOException {
         log.notice("MASTER <-> REPLICA sync: Loading DB in memory"
                 + (notice == LoadNotice.BESIDE ? ", beside the old data" : ""));
         try (ShadowLoad data = loading.shadow(true, notice)) {
-            LoadedRdb rdb = data.load(source, length);
+            LoadedRdb rdb = data.load(source, length, refuses);
             if (rdb.unread().length > 0) {
                 throw new IOException("there are bytes after the end of the RDB");
             }
@@ -224,7 +237,8 @@ final class SnapshotIntake {
                     room.requireFitsAlone(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
                 }
                 receiver.prepare(new Arrival(content.point(), file.length(), true), () -> closed || pipe.hasFailed());
-                return small ? load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded)
+                return small ? load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE,
+                                new SystemLimit(condition.budget())::isExceededBy, receiver::loaded)
                         : replaceBy(file, content, source, receiver);
             }
         }
@@ -257,7 +271,8 @@ final class SnapshotIntake {
                 return false;
             }
         }
-        return load(new StoppableChannel(source, () -> !room.await(() -> closed)), length, LoadNotice.WAIT, (data, _) -> {
+        LongPredicate givesUp = bytes -> !room.await(bytes, () -> closed);
+        return load(new StoppableChannel(source, () -> givesUp.test(0)), length, LoadNotice.WAIT, givesUp, (data, _) -> {
             dataset.fill(data);
             return true;
         });

@@ -65,13 +65,14 @@ public final class SyncCapacity implements ProblemSource {
         }
     }
 
-    boolean isExhausted() {
-        return !condition.budget().tryReclaim(MemoryConsumer.BACKGROUND, 0);
+    /** Whether a load that can be given up has no memory for so many further bytes. */
+    boolean lacks(long bytes) {
+        return !condition.budget().tryReclaim(MemoryConsumer.BACKGROUND, bytes);
     }
 
-    /** Waits while even the memory reserve is nearly exhausted. Returns false if it has to stop. */
-    boolean await(BooleanSupplier stop) {
-        while (!stop.getAsBoolean() && isExhausted() && condition.budget().pressure().stops(MemoryConsumer.DATA)) {
+    /** Waits while so many further bytes would nearly exhaust even the memory reserve. Returns false if it has to stop. */
+    boolean await(long bytes, BooleanSupplier stop) {
+        while (!stop.getAsBoolean() && !condition.budget().tryReclaim(MemoryConsumer.DATA, bytes)) {
             loadWaits = true;
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -24,7 +24,7 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  *
  * A further piece of a string has its position in place of the expiry, and the length of the whole string in place of the last use. So the
- * target allocates the string once. Numbers are little-endian.
+ * target can allocate the string in a few steps. Numbers are little-endian.
  */
 final class PackedRecords {
 

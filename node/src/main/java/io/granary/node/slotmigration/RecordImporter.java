@@ -45,6 +45,10 @@ final class RecordImporter implements AutoCloseable {
 
     private static final int UNDER_ONE_LOCK = 128;
 
+    /** A string gets at most this multiple of the bytes that have arrived, or else a megabyte, whatever length its source announces. */
+    private static final int ADVANCE_FACTOR = 16;
+    private static final long ADVANCE_BYTES = 1 << 20;
+
     private final Keyspace keyspace;
     private final Propagation propagation;
     private final SlotSet slots;
@@ -54,6 +58,7 @@ final class RecordImporter implements AutoCloseable {
     private final Effects effects = new Effects();
     /** Where the next record of the current request begins. */
     private long position;
+    private long arrivedBytes;
 
     /**
      * @param wanted whether records may still be stored; called with the slot's lock held
@@ -83,6 +88,7 @@ final class RecordImporter implements AutoCloseable {
         }
         int last = told.count() - 1;
         position = told.offset(last);
+        arrivedBytes += told.length(last);
         long count = 0;
         while (position < (long) told.offset(last) + told.length(last)) {
             count += putSome(told, slot, database, here);
@@ -223,8 +229,15 @@ final class RecordImporter implements AutoCloseable {
         repeatRange(store, record, from, length);
     }
 
-    /** Gives a string its final length, here and on the replicas. It would be copied again and again if it grew piece by piece. */
-    private long lengthen(SlotStore store, long record, long hash, int length) throws StreamException {
+    /**
+     * Lengthens a string in advance, here and on the replicas. It would be copied again and again if it grew piece by piece. The last step
+     * copies only a sixteenth of it.
+     */
+    private long lengthen(SlotStore store, long record, long hash, int announced) throws StreamException {
+        int length = announced;
+        while (length > Math.max(ADVANCE_BYTES, ADVANCE_FACTOR * arrivedBytes)) {
+            length = Math.ceilDiv(length, ADVANCE_FACTOR);
+        }
         if (length <= store.valueLength(record)) {
             return record;
         }

@@ -11,6 +11,7 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GrowthWatch;
 import io.granary.slots.memory.Layouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -62,12 +63,12 @@ final class ShadowKeys implements KeyBatch.Taker {
     }
 
     /** Stores a key that fits no batch, on the thread that reads the rest of its value. */
-    void takeLarge(LoadedKey key, RdbEntry entry) throws IOException {
+    void takeLarge(LoadedKey key, RdbEntry entry, GrowthWatch growth) throws IOException {
         locate(key, entry.key().segment());
         MemorySegment name = freeName(key, entry.key().segment());
         try {
             complete(key, ValueIntake.insert(
-                    key.store, name, key.offset, key.length, key.hash, entry.value(), limits, key.expiryMs, _ -> { }));
+                    key.store, name, key.offset, key.length, key.hash, entry.value(), limits, key.expiryMs, growth::add));
         } catch (CommandException _) {
             removePart(key, name);
             throw RdbException.ofValue(damage(key), key.position);

@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.process.SystemLimit;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.CompressionField;
 import io.granary.persistence.rdb.LimitField;
@@ -18,6 +19,7 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SavedDeliveries;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.GrowthWatch;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
@@ -26,6 +28,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,11 +110,21 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
      * @throws IOException if the source cannot be read
      */
     public LoadedRdb load(ReadableByteChannel channel, long bytes) throws IOException {
+        return load(channel, bytes, new SystemLimit(services.spools().budget())::isExceededBy);
+    }
+
+    /** @param refuses decides on the memory for so many further bytes, and may wait for it */
+    public LoadedRdb load(ReadableByteChannel channel, long bytes, LongPredicate refuses) throws IOException {
+        GrowthWatch growth = new GrowthWatch(0, refuses);
         bytesTotal = bytes == RdbReader.UNKNOWN_LENGTH ? 0 : bytes;
         source = new CountingChannel(channel);
         try (RdbReader reader = new RdbReader(source, bytes, services.sums(), keyspace.numbers()::hasInFile);
-                Filling filling = new Filling(reader)) {
-            reader.streamsInParts().read(filling);
+                Filling filling = new Filling(reader, growth)) {
+            growth.during(() -> {
+                reader.streamsInParts().read(filling);
+                return reader;
+            });
+            growth.requireNoRefusal();
             filling.lanes.settleAll();
             if (!services.skipsDamaged()) {
                 skipped.requireNone();
@@ -122,7 +135,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
                     reader.codec(), reader.unread());
             return loaded;
         } catch (MemoryExhaustedException _) {
-            throw new IOException("the data does not fit into the memory of this node");
+            throw new RdbException("the data does not fit into the memory of this node. Give the node more memory", bytesDone());
         }
     }
 
@@ -130,13 +143,15 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private final class Filling implements RdbVisitor, AutoCloseable {
 
         private final RdbReader reader;
+        private final GrowthWatch growth;
         private final MisplacedKeys misplaced = new MisplacedKeys();
         private final ShadowKeys stored = new ShadowKeys(keyspace, shadow, limits, misplaced, skipped);
         private final LoadLanes lanes = new LoadLanes(services, stored);
         private final LoadCompression compression = new LoadCompression(services, shadow, facts, lanes);
 
-        Filling(RdbReader reader) {
+        Filling(RdbReader reader, GrowthWatch growth) {
             this.reader = reader;
+            this.growth = growth;
         }
 
         @Override
@@ -162,6 +177,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
 
         @Override
         public boolean skipsDamaged(RdbEntry entry, String reason) {
+            growth.requireNoRefusal();
             keys++;
             skipped.add(keyspace.numbers().fromFile(entry.database()), DamagedKeys.shown(entry.key().segment(), 0, entry.key().length()),
                     reason, reader.position());
@@ -183,12 +199,14 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             int slot = keyspace.numbers().slotOf(database, entry.key().segment(), 0, (int) entry.key().length());
             misplaced.next(slot, MisplacedKeys.isSuspect(entry.value().type(), entry.expiryMs()));
             if (KeyBatch.fits(entry)) {
+                // other threads store it
+                growth.add(entry.key().length() + ValueIntake.storedBytes(entry.value()));
                 describe(lanes.batch(slot).add(entry), entry, database, slot);
             } else {
                 LoadedKey key = new LoadedKey();
                 describe(key, entry, database, slot);
                 lanes.settle(slot);
-                stored.takeLarge(key, entry);
+                stored.takeLarge(key, entry, growth);
             }
         }
 

@@ -9,6 +9,7 @@ import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GrowthWatch;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.stream.StreamKind;
@@ -45,7 +46,8 @@ public final class ValueIntake {
      * Stores a value under a new key. Returns its record. A {@linkplain #isLong long} value has lost its bytes afterwards.
      *
      * @param limits decide how the value is encoded
-     * @param beforePart gets the {@link #storedBytes} of each part of a large value before it is stored. It may throw
+     * @param beforePart gets the {@link #storedBytes} of each part of a large value, or the length of each piece of a long string, before
+     *     it is stored. It may throw
      * @throws RdbException if the value is damaged, with the reason; a part of it may be in the store
      * @throws IOException if the source cannot be read; a part of the value may be in the store
      */
@@ -56,7 +58,7 @@ public final class ValueIntake {
             NativeBytes bytes = value.bytes();
             int kind = DataTypes.KINDS.kindOf(value.type(), value.form(), bytes.segment(), 0, bytes.length(), limits);
             if (isLong(value)) {
-                return insertLong(store, key, keyOffset, keyLength, hash, bytes, kind, expiryMs);
+                return insertLong(store, key, keyOffset, keyLength, hash, bytes, kind, expiryMs, beforePart);
             }
             return DataTypes.KINDS.insert(
                     store, key, keyOffset, keyLength, hash, bytes.segment(), 0, bytes.length(), kind, expiryMs);
@@ -96,13 +98,19 @@ public final class ValueIntake {
     }
 
     private static long insertLong(
-            SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, NativeBytes bytes, int kind, long expiryMs) {
+            SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, NativeBytes bytes, int kind, long expiryMs,
+            LongConsumer beforePiece) {
         if (ValueType.ofKind(kind) != ValueType.STRING) {
             long head = DataTypes.KINDS.of(ValueType.ofKind(kind)).tree(store, bytes);
             return DataTypes.KINDS.putTree(store, key, keyOffset, keyLength, hash, head, kind, expiryMs);
         }
-        long record = store.lengthen(store.insert(key, keyOffset, keyLength, hash, key, 0, 0, kind, expiryMs), hash, bytes.length());
-        bytes.drain((from, offset, count) -> MemorySegment.copy(from, offset, store.memory(), store.valueOffset(record) + offset, count));
+        long empty = store.insert(key, keyOffset, keyLength, hash, key, 0, 0, kind, expiryMs);
+        // the string takes its memory only piece by piece, while the buffer gives up as much
+        long record = GrowthWatch.open().during(() -> store.lengthen(empty, hash, bytes.length()));
+        bytes.drain((from, offset, count) -> {
+            beforePiece.accept(count);
+            MemorySegment.copy(from, offset, store.memory(), store.valueOffset(record) + offset, count);
+        });
         return record;
     }
 

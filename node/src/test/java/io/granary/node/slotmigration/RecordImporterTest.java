@@ -88,6 +88,22 @@ class RecordImporterTest {
     }
 
     @Test
+    void aLongStringGrowsOnlyAsItsBytesArrive() throws StreamException {
+        int length = 32 << 20;
+        String piece = "x".repeat(1 << 20);
+        try (RecordImporter unlimited = new RecordImporter(keyspace, new Propagation(new UnreadLog()),
+                SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> true, _ -> Grant.NOW, _ -> { })) {
+            unlimited.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1),
+                    record(PackedRecords.CONTINUED, KEY, "two", 3, length)), here);
+            assertThat(value()).startsWith("onetwo").hasSize(length / 256);
+            unlimited.take(records(SLOT, record(PackedRecords.CONTINUED, KEY, piece, 6, length)), here);
+            assertThat(value().length()).isEqualTo(length / 16);
+            unlimited.take(records(SLOT, record(PackedRecords.CONTINUED, KEY, piece, 6 + piece.length(), length)), here);
+            assertThat(value().length()).isEqualTo(length);
+        }
+    }
+
+    @Test
     void aStringThatDoesNotFitOrAPieceOutsideOfItEndsTheStream() throws StreamException {
         arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1)), here);
         for (String piece : List.of(record(PackedRecords.CONTINUED, KEY, "two", 3, 2 * ROOM_BYTES),

@@ -1,6 +1,8 @@
 package io.granary.persistence.rdb;
 
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -43,6 +45,8 @@ public final class FunctionsPayload {
     public static List<byte[]> read(MemorySegment bytes, long offset, long length, long codeBytesMax)
             throws RdbException {
         List<byte[]> codes = new ArrayList<>();
+        long totalBytes = 0;
+        long unclaimedBytes = 0;
         try (NativeBytes code = new NativeBytes();
                 RdbInput in = new RdbInput(bytes, offset, length - DumpPayload.FOOTER_BYTES, codeBytesMax)) {
             while (in.left() > 0) {
@@ -52,7 +56,12 @@ public final class FunctionsPayload {
                             ? "Pre-GA function format not supported" : "given type is not a function", in.position());
                 }
                 in.string(code);
-                HeapRoom.require(code.length());
+                totalBytes += code.length();
+                HeapRoom.requireWithin(HeapLimit.LIBRARIES, totalBytes);
+                // short libraries are claimed together, because each alone would not ask
+                unclaimedBytes += code.length();
+                HeapRoom.require(unclaimedBytes);
+                unclaimedBytes = unclaimedBytes > AllocationGate.LARGE_BYTES ? 0 : unclaimedBytes;
                 codes.add(code.toArray());
             }
             return codes;

@@ -94,6 +94,7 @@ public abstract class AllocationGate {
      * @param bytes the part of the allocation that is about to be written
      */
     public static void requireWithinLimit(long allocationBytes, long bytes) {
+        GrowthWatch.beforeAllocation(bytes);
         if (allocationBytes < UNCLAIMED_BYTES || !OF_THREAD.isBound()) {
             return;
         }

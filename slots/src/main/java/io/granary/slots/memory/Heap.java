@@ -137,6 +137,10 @@ public final class Heap {
 
     private long allocateCell(int sizeClass) {
         int size = SizeClasses.size(sizeClass);
+        if (lists[sizeClass] == 0) {
+            // before the lock, because a watch may wait. Another thread may change the list meanwhile, which only shifts a question
+            GrowthWatch.beforeAllocation((long) SizeClasses.slabPagesOf(sizeClass) << PageTable.PAGE_LOG);
+        }
         lock.lock();
         try {
             int slab = lists[sizeClass];

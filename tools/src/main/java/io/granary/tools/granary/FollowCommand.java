@@ -200,7 +200,8 @@ final class FollowCommand implements Callable<Integer> {
         facts.put("dataBytes", estimate.dataBytes());
         estimate.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));
         if (!estimate.isEnough()) {
-            options.screen().warn("the cluster may be too small: " + sizes(estimate) + ". Raise maxmemory"
+            options.screen().warn("the cluster may be too small: " + sizes(estimate)
+                    + ". Raise maxmemory and, if necessary, the memory of the nodes"
                     + (standaloneServer == 0 ? ", or add primaries" : ""));
         }
     }

@@ -55,6 +55,9 @@ final class NodeFacts {
             facts.put("memoryGroups", MemoryGroupReport.of(report.info()));
         }
         facts.put("usedMemoryBytes", report.info().number("used_memory"));
+        if (report.info().number("memory_headroom") >= 0) {
+            facts.put("headroomBytes", report.info().number("memory_headroom"));
+        }
         facts.put("uptimeSeconds", report.info().number("uptime_in_seconds"));
         facts.put("pid", report.info().number("process_id"));
         return facts;

@@ -65,6 +65,38 @@ final class LimitedNode implements AutoCloseable {
 
     /** Starts the process within the present limit, and waits until it has loaded its data. */
     void start(boolean warmsUp) throws IOException {
+        launch(warmsUp);
+        awaitUntil(() -> log().contains("Ready to accept connections"));
+        reconnect();
+        awaitUntil(() -> info("persistence", "loading") == 0 && !ask("INFO server").text().contains("rehearsing:1"));
+        if (warmsUp) {
+            stopC2();
+        }
+    }
+
+    /** Starts a process that has to end with an error, not by an OOM kill and not above its limit. Returns its log. */
+    String failToStart() throws IOException {
+        launch(false);
+        Path status = Path.of("/proc/" + process.pid(), "status");
+        await().atMost(Duration.ofMinutes(3)).pollInSameThread().pollInterval(Duration.ofNanos(SAMPLE_NANOS))
+                .ignoreExceptionsInstanceOf(IOException.class).until(() -> {
+                    assertThat(log()).doesNotContain("Ready to accept connections");
+                    if (!process.isAlive()) {
+                        return true;
+                    }
+                    assertThat(Files.readAllLines(status).stream().filter(line -> line.startsWith("RssAnon:"))
+                            .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10).sum()).isLessThan(limitBytes);
+                    return false;
+                });
+        assertThat(process.exitValue()).as(log()).isOne();
+        return log();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    private void launch(boolean warmsUp) throws IOException {
         Path log = directory.resolve("log");
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command)).redirectErrorStream(true).redirectOutput(log.toFile());
         builder.command().addAll(List.of("--memory-limit", Long.toString(limitBytes)));
@@ -73,12 +105,6 @@ final class LimitedNode implements AutoCloseable {
             builder.command().replaceAll(word -> word.startsWith("JAVA_OPTS=") ? word + " -XX:TieredStopAtLevel=1" : word);
         }
         process = builder.start();
-        awaitUntil(() -> Files.readString(log).contains("Ready to accept connections"));
-        reconnect();
-        awaitUntil(() -> info("persistence", "loading") == 0 && !ask("INFO server").text().contains("rehearsing:1"));
-        if (warmsUp) {
-            stopC2();
-        }
     }
 
     /** A compilation of C2 takes tens of megabytes at a random moment, which a test would ascribe to its request. */
