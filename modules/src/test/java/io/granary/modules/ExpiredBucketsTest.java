@@ -67,6 +67,7 @@ class ExpiredBucketsTest {
     @ParameterizedTest
     @EnumSource
     @Tag("seeded")
+    @Tag("system")
     void theAcceptedSamplesGiveTheAggregatesOfASeriesWithoutRetention(Aggregator aggregator) {
         for (long seed : Seeds.of(1, 50)) {
             Random random = new Random(seed);

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.TestFactory;
 final class FixedLimitsTest {
 
     private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";
-    private static final Set<String> LARGE = Set.of(REPLY, "`SCRIPT LOAD` cache size", "`FT.SUGGET` results");
+    private static final String EMPTY_BUCKETS = "empty buckets per request";
+    private static final Set<String> LARGE = Set.of(REPLY, "`SCRIPT LOAD` cache size", "`FT.SUGGET` results", EMPTY_BUCKETS);
     private static final String DICTIONARY = "terms per dictionary in cluster mode";
     private static final String COMPARED_NAME = "compared key length";
     private static final String COMPARED_NAMES = "key names buffered per node";
@@ -57,7 +58,7 @@ final class FixedLimitsTest {
     private static long slack(Row row) {
         return switch (row.limit()) {
             case "query buffer", "Pub/Sub output buffer", "`CONFIG` or `ACL` request size", "`FT.CREATE` request size",
-                    "field names per keyspace notification" -> 4 * KB;
+                    "field names per keyspace notification", "label query size" -> 4 * KB;
             case REPLY -> MB;
             // two scripts of 500 KB leave 24 KB of each block unused
             case "`SCRIPT LOAD` cache size" -> 26 * MB;
@@ -104,6 +105,14 @@ final class FixedLimitsTest {
                 case "filter and parenthesis nesting depth" -> error(client, "JSON.GET", "k", "$[?" + nested(size) + "]");
                 case "traversal depth of a path, including its filters" -> descend((int) size);
                 case "path length" -> error(client, "JSON.GET", "k", "$." + text(size - 2));
+
+                case "labels of a series" -> error(client, "TS.CREATE", "k", "LABELS", "l", text(size - 1 - Long.BYTES));
+                case "compaction rules of a series" -> error(client, "TS.CREATE", "k") + error(client, "TS.CREATE", text(size - 129))
+                        + error(client, "TS.CREATERULE", "k", text(size - 129), "AGGREGATION", "sum", "1");
+                case "label query size" -> error(client, "TS.QUERYINDEX", "l=" + text(size));
+                case EMPTY_BUCKETS -> error(client, "TS.ADD", "k", "0", "1")
+                        + error(client, "TS.ADD", "k", Long.toString(size + 1), "1")
+                        + error(client, words("TS.RANGE k - + AGGREGATION sum 1 EMPTY"));
 
                 case "fields per index" -> create(each(size, i -> "f" + i + " NUMERIC").collect(joining(" ")));
                 case "`TEXT` fields per index" -> create(each(size, i -> "f" + i + " TEXT").collect(joining(" ")));
