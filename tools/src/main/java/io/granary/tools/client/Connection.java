@@ -52,6 +52,7 @@ public final class Connection implements AutoCloseable {
             if (expected != null && !expected.isAt(connection)) {
                 throw new WrongNodeException(expected);
             }
+            connection.setName(access);
             return connection;
         } catch (IOException e) {
             connection.close();
@@ -80,6 +81,21 @@ public final class Connection implements AutoCloseable {
         }
     }
 
+    /** The name is only a label, so the connection goes on without it if the user may not set it. */
+    private void setName(Access access) throws IOException {
+        String name = access.clientName();
+        if (name == null) {
+            return;
+        }
+        try {
+            call("CLIENT", "SETNAME", name);
+        } catch (ErrorReply refused) {
+            if (refused.says(ErrorText.TOO_MANY_CLIENTS)) {
+                throw refused;
+            }
+        }
+    }
+
     /** Connects to a node. {@code timeoutMs} limits the connection attempt, and then the wait for each piece of a reply. */
     public static Connection open(Address address, int timeoutMs) throws IOException {
         return open(address, Access.within(timeoutMs));
@@ -103,6 +119,7 @@ public final class Connection implements AutoCloseable {
             call("CLUSTER", "STANDALONE", 2, server, "127.0.0.1:0", "no");
         }
         authenticate(access);
+        setName(access);
     }
 
     /** Sends a command and returns its reply; an error becomes an {@link ErrorReply}. */
