@@ -103,9 +103,9 @@ public final class MappedSpill implements Spill {
         return mapping.asSlice(0, committedBytes);
     }
 
-    /** From any thread. */
+    /** False for a spilled buffer, whose owner may overwrite or close it. From any thread. */
     boolean contains(MemorySegment bytes) {
-        return mapping.asOverlappingSlice(bytes).isPresent();
+        return bytes.scope().equals(mapping.scope()) && mapping.asOverlappingSlice(bytes).isPresent();
     }
 
     /** A buffer with a part of the content, which stays valid after {@link #close}. Any thread may release it. */
