@@ -60,6 +60,9 @@ public final class FrameDecoder {
     /** The type of the string whose bytes are still arriving; 0 if there is none. */
     private char stringType;
     private int stringLength;
+    /** The bytes of that string after {@link #stringLength} that are still to be discarded. */
+    private int surplus;
+    private int keptStringBytes = Integer.MAX_VALUE;
 
     public FrameDecoder() {
         this(DEFAULT_MAX_BYTES, DEFAULT_MAX_DEPTH);
@@ -72,6 +75,11 @@ public final class FrameDecoder {
     public FrameDecoder(int maxBytes, int maxDepth) {
         this.maxBytes = maxBytes;
         this.maxDepth = maxDepth;
+    }
+
+    /** From now on, keeps only so many bytes of each bulk string. The rest is discarded as it arrives, and takes no memory. */
+    public void truncateStrings(int keptBytes) {
+        keptStringBytes = keptBytes;
     }
 
     public void feed(byte[] source) {
@@ -249,13 +257,17 @@ public final class FrameDecoder {
             throw tooLong();
         }
         stringType = type;
-        stringLength = (int) length;
+        stringLength = type == '$' ? (int) Math.min(length, keptStringBytes) : (int) length;
+        surplus = (int) length - stringLength;
         return null;
     }
 
     /** The string after a header, or null if it has not arrived completely. */
     private @Nullable Frame string() throws ProtocolException {
-        if (written - read - LINE_END_BYTES < stringLength) {
+        if (surplus > 0 && written - read > stringLength) {
+            discardSurplus();
+        }
+        if (surplus > 0 || written - read - LINE_END_BYTES < stringLength) {
             return null;
         }
         int end = read + stringLength;
@@ -271,6 +283,14 @@ public final class FrameDecoder {
             case '!' -> new ErrorFrame(new String(content, StandardCharsets.ISO_8859_1));
             default -> new Bulk(content);
         };
+    }
+
+    private void discardSurplus() {
+        int from = read + stringLength;
+        int discarded = Math.min(surplus, written - from);
+        System.arraycopy(bytes, from + discarded, bytes, from, written - from - discarded);
+        written -= discarded;
+        surplus -= discarded;
     }
 
     private static Verbatim verbatim(byte[] content) throws ProtocolException {

@@ -44,6 +44,21 @@ class FrameDecoderTest {
             new Bool(true), new Bool(false), new BigNumber(new BigInteger("99999999999999999999")),
             new Verbatim("mkd", "a\r\n"), new ErrorFrame("ERR \r\n"), array(), new MapFrame(List.of()));
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 7, 1000})
+    void theRestOfATruncatedStringIsDiscardedAsItArrives(int piece) throws IOException {
+        byte[] reply = Bulk.of("*3\r\n$100\r\nabc" + "x".repeat(97) + "\r\n$3\r\ndef\r\n+a long status\r\n").bytes();
+        FrameDecoder decoder = new FrameDecoder();
+        decoder.truncateStrings(3);
+        Frame frame = null;
+        for (int from = 0; from < reply.length; from += piece) {
+            decoder.feed(reply, from, Math.min(piece, reply.length - from));
+            frame = decoder.next();
+            assertThat(decoder.buffered()).isLessThan(20);
+        }
+        assertThat(frame).isEqualTo(new Array(List.of(Bulk.of("abc"), Bulk.of("def"), new SimpleString("a long status"))));
+    }
+
     @Test
     void everyTypeIsDecoded() throws IOException {
         FrameDecoder decoder = new FrameDecoder();

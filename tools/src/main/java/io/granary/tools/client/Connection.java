@@ -122,6 +122,11 @@ public final class Connection implements AutoCloseable {
         setName(access);
     }
 
+    /** From now on, decoded replies have only the first bytes of each string, so that a preview of a large value needs little memory. */
+    public void truncateStrings(int keptBytes) {
+        decoder.truncateStrings(keptBytes);
+    }
+
     /** Sends a command and returns its reply; an error becomes an {@link ErrorReply}. */
     public Frame call(Object... words) throws IOException {
         send(words);
