@@ -47,7 +47,8 @@ public record Address(String host, int port, @Nullable Identity expected) {
         } catch (IllegalArgumentException _) {
             // as any other text that is none
         }
-        throw new IllegalArgumentException("not an address: " + text);
+        boolean onlyHost = text.endsWith("]") || (colon < 0 && !text.chars().allMatch(Character::isDigit));
+        throw new IllegalArgumentException("not an address: " + text + (onlyHost ? " has no port; use HOST:PORT" : ""));
     }
 
     /**

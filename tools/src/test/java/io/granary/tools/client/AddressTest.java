@@ -21,8 +21,14 @@ class AddressTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "db1", "db1:", "db1:0", "db1:65536", "db1:7001:7002", "[db1]:7001", "db1:x"})
+    @ValueSource(strings = {"", "db1:", "db1:0", "db1:65536", "db1:7001:7002", "[db1]:7001", "db1:x"})
     void anotherTextIsRefused(String text) {
         assertThatThrownBy(() -> Address.parse(text)).isInstanceOf(IllegalArgumentException.class).hasMessage("not an address: " + text);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"db1", "127.0.0.1", "[::1]"})
+    void aHostAloneLacksItsPort(String text) {
+        assertThatThrownBy(() -> Address.parse(text)).hasMessage("not an address: " + text + " has no port; use HOST:PORT");
     }
 }
