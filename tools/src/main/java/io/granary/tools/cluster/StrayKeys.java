@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 
 /** The primaries that have keys of slots that they do not own. */
 public record StrayKeys(Map<NodeReport, SlotSet> slots) {
@@ -20,6 +21,8 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
     /** The number of queries that are sent before their replies are read. */
     private static final int BATCH = 512;
     private static final int STALL_MS = 3000;
+    /** Each count takes the locks that the deletion needs. */
+    private static final int POLL_MS = 100;
 
     /** Asks every primary for keys in all slots that it does not own. */
     public static StrayKeys in(Survey survey, Access access) throws IOException {
@@ -38,13 +41,22 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
     /**
      * Waits while the source of a move deletes its keys of the moved slots. Until then the cluster counts them twice, and the source cannot
      * leave. Returns also if the node fails, or if the number of these keys does not fall any more.
+     *
+     * @param progress gets the number of keys that are left, as long as there are any
      */
-    public static void awaitDeletion(Address source, SlotSet moved, Access access) {
+    public static void awaitDeletion(Address source, SlotSet moved, Access access, LongConsumer progress) {
         try {
-            long left = at(source, moved, access);
-            while (left > 0) {
-                long before = left;
-                left = Deadline.inMs(STALL_MS).await(() -> at(source, moved, access) < before) ? at(source, moved, access) : 0;
+            long least = Long.MAX_VALUE;
+            Deadline stall = Deadline.inMs(STALL_MS);
+            for (long left = at(source, moved, access); left > 0; left = at(source, moved, access)) {
+                if (left < least) {
+                    least = left;
+                    stall = Deadline.inMs(STALL_MS);
+                } else if (stall.passed()) {
+                    return;
+                }
+                progress.accept(left);
+                Deadline.pause(POLL_MS);
             }
         } catch (IOException _) {
             // The node finishes the deletion after its next start.

@@ -210,8 +210,8 @@ final class PlanVerb {
 
     private static Work work(Progress progress) {
         Amount slots = new Amount(progress.slots(), progress.slotsInAll(), "slots");
-        return progress.keysInAll() > 0
-                ? new Work(progress.share(), slots, Amount.keys(progress.keys())) : new Work(progress.share(), slots);
+        return new Work(progress.share(), progress.keysInAll() > 0 ? List.of(slots, Amount.keys(progress.keys())) : List.of(slots),
+                progress.awaited());
     }
 
     /** Moves the slots and shows the progress. Returns the result for programs. */

@@ -36,11 +36,12 @@ final class ProgressLine implements AutoCloseable {
      *
      * @param share the completed part of the work, from 0 to 1; 0 if it is not known
      * @param amounts the first one is shown in full, the others only as rates
+     * @param awaited the condition that ends the work after all amounts are done; empty if it waits for none
      */
-    record Work(double share, List<Amount> amounts) {
+    record Work(double share, List<Amount> amounts, String awaited) {
 
         Work(double share, Amount... amounts) {
-            this(share, List.of(amounts));
+            this(share, List.of(amounts), "");
         }
     }
 
@@ -119,6 +120,9 @@ final class ProgressLine implements AutoCloseable {
      */
     static String text(Work before, Work now, double seconds) {
         StringBuilder text = new StringBuilder(now.amounts().getFirst().text());
+        if (!now.awaited().isEmpty()) {
+            return text + "; waiting until " + now.awaited();
+        }
         if (now.share() > 0) {
             text.append(String.format(Locale.ROOT, " (%.0f %%)", Math.floor(now.share() * 100)));
         }

@@ -49,7 +49,7 @@ public final class EarlierMigrations {
             }
             SlotSet exported = jobs.stream().filter(MigrationJob::isExport).map(MigrationJob::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
             if (!exported.isEmpty()) {
-                StrayKeys.awaitDeletion(source.address(), exported, access);
+                StrayKeys.awaitDeletion(source.address(), exported, access, _ -> { });
             }
         } catch (ErrorReply _) {
             // This node does not support such migrations.

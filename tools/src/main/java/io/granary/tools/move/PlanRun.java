@@ -3,6 +3,7 @@ package io.granary.tools.move;
 import com.google.common.primitives.Ints;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Deadline;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
@@ -82,9 +84,12 @@ public final class PlanRun {
             run(next);
             left = left.stream().filter(move -> !next.contains(move)).toList();
         }
+        progress.awaits("all nodes know the new owners");
         spread();
         for (Move move : migrations) {
-            StrayKeys.awaitDeletion(node(move.source()).address(), move.slots(), access);
+            Address source = node(move.source()).address();
+            StrayKeys.awaitDeletion(source, move.slots(), access, keysLeft -> progress.awaits(
+                    String.format(Locale.ROOT, "%s has deleted its copies of the moved keys (%,d left)", source, keysLeft)));
         }
     }
 

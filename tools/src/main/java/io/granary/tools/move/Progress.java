@@ -6,10 +6,14 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The progress of a move. The threads that move slots update it, and the threads that display it read it. */
 public final class Progress {
 
+    /** All keys may have moved while empty slots have not. */
+    private static final double UNFINISHED_SHARE_MAX = 0.99;
+
     private final int slotsInAll;
     private final long keysInAll;
     private final AtomicInteger slots = new AtomicInteger();
     private final AtomicLong keys = new AtomicLong();
+    private volatile String awaited = "the targets have taken over their slots";
 
     /** @param keysInAll the number of keys before the move; clients may add and delete keys meanwhile */
     public Progress(int slotsInAll, long keysInAll) {
@@ -21,6 +25,15 @@ public final class Progress {
     void moved(int someSlots, long someKeys) {
         slots.addAndGet(someSlots);
         keys.addAndGet(someKeys);
+    }
+
+    void awaits(String condition) {
+        awaited = condition;
+    }
+
+    /** What the move waits for after all slots are copied; empty before that. */
+    public String awaited() {
+        return slots() == slotsInAll ? awaited : "";
     }
 
     public int slotsInAll() {
@@ -42,6 +55,6 @@ public final class Progress {
     /** The completed part of the work, from 0 to 1. It is based on the keys, or on the slots if there are no keys. */
     public double share() {
         double share = keysInAll > 0 ? (double) keys() / keysInAll : slotsInAll > 0 ? (double) slots() / slotsInAll : 1;
-        return slots() == slotsInAll ? 1 : Math.min(share, 1);
+        return slots() == slotsInAll ? 1 : Math.min(share, UNFINISHED_SHARE_MAX);
     }
 }

@@ -7,6 +7,7 @@ import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -36,6 +37,12 @@ class ProgressLineTest {
     @Test
     void whatAnEarlierCommandHasDoneMakesNoneFaster() {
         assertThat(ProgressLine.text(keys(900, 0.9), keys(950, 0.95), 600)).isEqualTo("950 keys (95 %), 0 keys/s, 10 min left");
+    }
+
+    @Test
+    void afterTheLastAmountTheLineSaysWhatTheWorkWaitsFor() {
+        Work copied = new Work(1, List.of(new Amount(9, 9, "slots")), "all nodes know the new owners");
+        assertThat(ProgressLine.text(keys(0, 0), copied, 2)).isEqualTo("9 of 9 slots; waiting until all nodes know the new owners");
     }
 
     @Test
