@@ -9,15 +9,11 @@ import java.util.PriorityQueue;
 /** The memory usage of the keys that {@link KeyMemoryScan} has found: by type, by prefix, and of the largest keys. Thread-safe. */
 public final class KeyMemory {
 
-    /** In place of the number of a standalone server: the key belongs to the cluster, or to a server without one. */
-    public static final int NOT_STANDALONE = -1;
-
     private static final int LARGEST_KEPT = 25;
     private static final int PREFIXES_PER_LEVEL = 10_000;
     private static final Comparator<Key> BY_SIZE = Comparator.comparingLong(Key::bytes);
 
-    /** @param standaloneServer the number of the key's standalone server inside the cluster, from 0, or {@link #NOT_STANDALONE} */
-    public record Key(byte[] name, String type, int standaloneServer, int database, long bytes) {}
+    public record Key(byte[] name, String type, NodeDatabase database, long bytes) {}
 
     public record Type(String type, long keys, long bytes) {}
 

@@ -51,14 +51,9 @@ public final class KeyMemoryScan {
     }
 
     private List<String> run() {
-        try (Connection connection = Connection.open(node, access)) {
-            InfoText info = InfoText.parse(connection.text("INFO"));
-            scanServer(connection, KeyMemory.NOT_STANDALONE);
-            List<StandaloneReport> servers = ServerReport.isFrom(info) ? List.of() : StandaloneReport.of(info);
-            for (int server = 0; server < servers.size(); server++) {
-                if (servers.get(server).served() && servers.get(server).keys() > 0) {
-                    scanStandaloneServer(server);
-                }
+        try {
+            for (NodeDatabase database : NodeDatabase.withKeys(node, access, problems::add)) {
+                scan(database);
             }
         } catch (IOException failure) {
             problems.add(node + ": " + Reason.of(failure));
@@ -69,24 +64,12 @@ public final class KeyMemoryScan {
         return List.copyOf(problems);
     }
 
-    private void scanStandaloneServer(int server) {
-        try (Connection connection = Connection.open(node, access)) {
-            connection.useStandaloneServer(server, access);
-            scanServer(connection, server);
-        } catch (IOException failure) {
-            problems.add(node + ", standalone server " + (server + 1) + ": " + Reason.of(failure));
-        }
-    }
-
-    private void scanServer(Connection connection, int server) throws IOException {
-        for (int database : Databases.withKeys(connection::callAll).stream().sorted().toList()) {
-            if (database > 0) {
-                connection.call("SELECT", database);
-            }
+    private void scan(NodeDatabase database) throws IOException {
+        try (Connection connection = database.connect(node, access)) {
             String cursor = BEGIN;
             while (!stopped.getAsBoolean()) {
                 List<Frame> reply = connection.call("SCAN", cursor, "COUNT", KEYS_PER_STEP).items();
-                measure(connection, server, database, reply.get(1).items().stream().map(key -> ((Frame.Bulk) key).bytes()).toList());
+                measure(connection, database, reply.get(1).items().stream().map(key -> ((Frame.Bulk) key).bytes()).toList());
                 cursor = reply.getFirst().text();
                 if (cursor.equals(BEGIN)) {
                     break;
@@ -97,7 +80,7 @@ public final class KeyMemoryScan {
     }
 
     /** A key that was deleted after SCAN has returned it has no size, and is not counted. */
-    private void measure(Connection connection, int server, int database, List<byte[]> keys) throws IOException {
+    private void measure(Connection connection, NodeDatabase database, List<byte[]> keys) throws IOException {
         List<Object[]> requests = new ArrayList<>();
         for (byte[] key : keys) {
             requests.add(new Object[] {"TYPE", key});
@@ -108,7 +91,7 @@ public final class KeyMemoryScan {
             Frame type = replies.get(2 * i);
             Frame size = replies.get(2 * i + 1);
             if (size instanceof IntegerFrame(long bytes)) {
-                memory.add(new KeyMemory.Key(keys.get(i), type instanceof ErrorFrame ? "unknown" : type.text(), server, database, bytes));
+                memory.add(new KeyMemory.Key(keys.get(i), type instanceof ErrorFrame ? "unknown" : type.text(), database, bytes));
             } else if (size instanceof ErrorFrame error) {
                 refusedKeys++;
                 lastRefusal = error.message();

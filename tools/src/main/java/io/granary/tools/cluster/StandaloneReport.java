@@ -3,6 +3,8 @@ package io.granary.tools.cluster;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -32,6 +34,21 @@ public record StandaloneReport(int port, boolean served, long keys) {
             }
         }
         return servers;
+    }
+
+    /**
+     * The keys of each server that a node of a cluster serves, by the server's number from 1. Empty if INFO comes from a standalone port,
+     * where the keys are in the usual databases.
+     */
+    public static Map<Integer, Long> servedKeys(InfoText info) {
+        List<StandaloneReport> servers = ServerReport.isFrom(info) ? List.of() : of(info);
+        Map<Integer, Long> keys = new TreeMap<>();
+        for (int i = 0; i < servers.size(); i++) {
+            if (servers.get(i).served()) {
+                keys.put(i + 1, servers.get(i).keys());
+            }
+        }
+        return keys;
     }
 
     /** The clients of all servers that the node serves. */

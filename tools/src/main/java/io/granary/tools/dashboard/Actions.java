@@ -21,12 +21,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
  * The changes of a cluster that the page offers. The user sees a plan first, and the verb of the CLI that carries it out begins
- * only with the user's consent. One verb runs at a time.
+ * only with the user's consent, and only if the cluster is still as it was for the plan. One verb runs at a time.
  */
 final class Actions {
 
@@ -34,13 +35,13 @@ final class Actions {
     private static final String SAMPLE_SECONDS = "2";
 
     /** @param words the verb that carries the plan out */
-    private record Plan(String title, List<String> words) {}
+    private record Plan(String title, PlanBasis basis, List<String> words) {}
 
     /** A plan as sentences. */
     record Steps(String id, List<String> steps) {}
 
     /** What the running verb, or the last one, has printed. */
-    record Work(String title, List<String> lines, boolean running, boolean ok) {}
+    record Work(long startedMs, String title, List<String> lines, boolean running, boolean ok) {}
 
     private final Verbs verbs;
     private final Access access;
@@ -62,9 +63,9 @@ final class Actions {
                 "plan-add-node", this::planAddNode, "run", this::run);
     }
 
-    private synchronized String keep(String title, List<String> words) {
+    private synchronized String keep(String title, Survey basis, List<String> words) {
         String id = Integer.toString(++lastId);
-        plans.put(id, new Plan(title, words));
+        plans.put(id, new Plan(title, PlanBasis.of(basis), words));
         if (plans.size() > PLANS_KEPT) {
             plans.remove(plans.keySet().iterator().next());
         }
@@ -81,8 +82,12 @@ final class Actions {
         return Survey.spreadingFrom(List.of(member()), access).members();
     }
 
-    /** Returns the document that {@code granary rebalance --dry-run --json} prints, which {@code granary apply} carries out. */
+    /**
+     * Returns the document that {@code granary rebalance --dry-run --json} prints, which {@code granary apply} carries out, with the
+     * warnings of that verb.
+     */
     private ObjectNode planRebalance(Map<String, String> parameters) throws IOException {
+        Survey survey = survey();
         List<String> words = new ArrayList<>(List.of("rebalance", member().toString(), "--dry-run", "--json",
                 "--by", parameters.getOrDefault("by", "slots"), "--sample", SAMPLE_SECONDS));
         if (parameters.getOrDefault("empty", "").equals("true")) {
@@ -98,19 +103,24 @@ final class Actions {
         Path file = Files.createTempFile("granary-plan", ".json");
         file.toFile().deleteOnExit();
         PrivateFiles.write(file, out.toString().getBytes(StandardCharsets.UTF_8));
-        return plan.put("id", keep("Rebalance", List.of("apply", file.toString())));
+        err.toString().lines().map(line -> line.replaceFirst("^granary: ", "")).forEach(plan.putArray("warnings")::add);
+        return plan.put("id", keep("Rebalance", survey, List.of("apply", file.toString())));
     }
 
     private Steps planFailover(Map<String, String> parameters) throws IOException {
         Survey survey = survey();
         String id = parameters.getOrDefault("node", "");
         NodeReport node = survey.find(id).orElseThrow(() -> new IOException("node " + id + " is not in the cluster any more"));
+        // the button that the user has pressed was made for one role of the node
+        if (parameters.getOrDefault("role", "").equals(node.isPrimary() ? "replica" : "primary")) {
+            throw new IOException(node.address() + (node.isPrimary() ? " is already the primary" : " is already a replica"));
+        }
         NodeReport primary = node.isPrimary() ? node : survey.find(node.self().primaryId())
                 .orElseThrow(() -> new IOException(node.address() + " has no primary that is known"));
         Manner manner = primary.reachable() ? Manner.HAND_OVER : Manner.FORCE;
         NodeReport successor = new Failover(survey, access).candidate(node, manner, _ -> true)
                 .orElseThrow(() -> new IOException(node.address() + " has no replica that could take over"));
-        List<String> words = new ArrayList<>(List.of("failover", member().toString(), successor.id()));
+        List<String> words = new ArrayList<>(List.of("failover", member().toString(), successor.id(), "--only-replica"));
         List<String> steps = new ArrayList<>();
         steps.add(String.format(
                 Locale.ROOT, "%s becomes the primary of %,d slots.", successor.address(), primary.slots().size()));
@@ -121,7 +131,7 @@ final class Actions {
             steps.add(primary.address() + " does not answer and is not asked. Writes that " + successor.address()
                     + " has not received are lost.");
         }
-        return new Steps(keep("Failover to " + successor.address(), words), steps);
+        return new Steps(keep("Failover to " + successor.address(), survey, words), steps);
     }
 
     private Steps planAddNode(Map<String, String> parameters) throws IOException {
@@ -146,7 +156,10 @@ final class Actions {
         } else {
             steps.add("It becomes a primary without slots. A rebalance gives it some.");
         }
-        return new Steps(keep("Add " + address, words), steps);
+        if (survey.voters().areNamed()) {
+            steps.add("It gets a vote if that completes an odd number of voters, three or more.");
+        }
+        return new Steps(keep("Add " + address, survey, words), steps);
     }
 
     /** Begins to carry out a plan that the user has seen. */
@@ -158,6 +171,10 @@ final class Actions {
         if (plan == null) {
             throw new IOException("this plan is not known any more; make a new one");
         }
+        Optional<String> change = plan.basis().changeIn(PlanBasis.of(survey()));
+        if (change.isPresent()) {
+            throw new IOException("nothing was done, because the cluster has changed since this plan was made: " + change.get());
+        }
         if (!busy.compareAndSet(false, true)) {
             throw new IOException("another change of the cluster is running; wait for its end");
         }
@@ -166,16 +183,17 @@ final class Actions {
     }
 
     private void carryOut(Plan plan) {
+        long startedMs = System.currentTimeMillis();
         Output[] output = new Output[1];
-        output[0] = new Output(() -> feed.publish("work", new Work(plan.title(), output[0].lines(), true, false)));
+        output[0] = new Output(() -> feed.publish("work", new Work(startedMs, plan.title(), output[0].lines(), true, false)));
         PrintWriter out = new PrintWriter(output[0]);
         int code = 1;
         try {
-            feed.publish("work", new Work(plan.title(), List.of(), true, false));
+            feed.publish("work", new Work(startedMs, plan.title(), List.of(), true, false));
             code = verbs.run(plan.words(), out, out);
         } finally {
             busy.set(false);
-            feed.publish("work", new Work(plan.title(), output[0].lines(), false, code == 0));
+            feed.publish("work", new Work(startedMs, plan.title(), output[0].lines(), false, code == 0));
         }
     }
 }

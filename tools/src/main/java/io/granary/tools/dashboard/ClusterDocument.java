@@ -35,10 +35,12 @@ import org.jspecify.annotations.Nullable;
  * @param promise what the cluster promises, in one line; empty if its nodes do not tell
  * @param site the part of the cluster in a pair of sites; null if it belongs to none
  * @param total the values of {@link Activity#NAMES}; null stands for an unknown one
+ * @param keysAccuracy the words before the total of the keys; empty if it is exact
  */
 record ClusterDocument(
         long at, boolean cluster, boolean ok, String service, String level, List<String> problems, List<String> warnings, int slots,
-        long backup, String promise, @Nullable Map<String, Object> site, List<@Nullable Double> total, List<Node> nodes, List<Move> moves) {
+        long backup, String promise, @Nullable Map<String, Object> site, List<@Nullable Double> total, String keysAccuracy,
+        List<Node> nodes, List<Move> moves) {
 
     /**
      * @param shard the number of the shard; -1 if it is not known
@@ -62,7 +64,8 @@ record ClusterDocument(
      * @param left the slots of each node that are open for longer than a moment
      * @param caller how the operator reaches the cluster
      */
-    static ClusterDocument of(Picture picture, Map<String, Integer> shards, Map<String, List<OpenSlot>> left, Caller caller) {
+    static ClusterDocument of(
+            Picture picture, KeyCount.Count count, Map<String, Integer> shards, Map<String, List<OpenSlot>> left, Caller caller) {
         Survey survey = new Survey(picture.nodes().stream()
                 .map(node -> node.report(picture.topology(), left.getOrDefault(node.id(), List.of()))).toList(), caller)
                 .withBusyNodes();
@@ -74,7 +77,7 @@ record ClusterDocument(
         return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
                 service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),
                 survey.lastBackup(), ClusterPromise.of(survey).map(ClusterPromise::text).orElse(""),
-                SiteRole.of(survey).map(SiteRole::facts).orElse(null), values(picture.total()),
+                SiteRole.of(survey).map(SiteRole::facts).orElse(null), values(picture.total(count.keys())), count.accuracy().words,
                 picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(),
                 moves(picture));
     }
@@ -84,7 +87,7 @@ record ClusterDocument(
         return new Node(node.id(), shard, node.address().toString(), entry == null ? "" : entry.hostname(),
                 node.sample().info().text("availability_zone"), node.primaryId(),
                 node.state().name().toLowerCase(Locale.ROOT).replace('_', '-'), node.problem() == null ? "" : node.problem(),
-                ranges(node.slots()), node.slots().size(), node.keys(), node.sample().count("maxmemory"),
+                ranges(node.slots()), node.slots().size(), node.servedKeys(), node.sample().count("maxmemory"),
                 node.sample().count("blocked_clients"), node.sample().info().version(), node.sample().count("uptime_in_seconds"),
                 values(node.activity()), memoryParts(node.sample()));
     }

@@ -21,6 +21,7 @@ public final class Dashboard implements AutoCloseable {
     private final ShardNumbers shards = new ShardNumbers();
     private final LeftSlots left = new LeftSlots();
     private final Caller caller;
+    private final KeyCount keyCount;
     private final Sizes sizes;
     private final Watch watch;
     private final WebServer server;
@@ -39,19 +40,21 @@ public final class Dashboard implements AutoCloseable {
             throws IOException {
         this.watch = new Watch(members, access, this::show);
         this.caller = access.caller();
-        this.sizes = new Sizes(access, () -> picture);
+        Access named = access.named(SlowCall.OWN_CLIENT);
+        this.keyCount = new KeyCount(named);
+        this.sizes = new Sizes(named, () -> picture, feed);
         Map<String, Route> orders = new HashMap<>(sizes.routes());
         orders.put("enter", parameters -> Map.of("token", visitors.enter(parameters.getOrDefault("invitation", ""))));
-        orders.put("hot-keys", new HotKeySearch(access, () -> picture));
+        orders.put("hot-keys", new HotKeySearch(named, () -> picture));
         if (verbs != null) {
-            orders.putAll(new Actions(verbs, access, () -> picture, feed).routes());
+            orders.putAll(new Actions(verbs, named, () -> picture, feed).routes());
         }
         Map<String, Route> reads = Map.of(
                 "history", parameters -> histories.getOrDefault(parameters.getOrDefault("node", ""), total).rows(),
-                "slots", new SlotValues(access, () -> picture),
-                "keys", new KeySearch(access, () -> picture),
-                "key", new KeyView(access, () -> picture),
-                "indexes", new SearchIndexes(access, () -> picture));
+                "slots", new SlotValues(named, () -> picture),
+                "keys", new KeySearch(named, () -> picture),
+                "key", new KeyView(named, () -> picture),
+                "indexes", new SearchIndexes(named, () -> picture));
         feed.publish("settings", new Settings(verbs == null));
         this.server = new WebServer(address, visitors, feed, reads, Map.copyOf(orders));
         watch.start();
@@ -76,17 +79,15 @@ public final class Dashboard implements AutoCloseable {
             timeline.compare(picture, next);
         }
         picture = next;
-        total.add(next.atMs(), next.total());
+        KeyCount.Count count = keyCount.in(next);
+        total.add(next.atMs(), next.total(count.keys()));
         next.nodes().forEach(node ->
                 histories.computeIfAbsent(node.id(), _ -> new History()).add(next.atMs(), node.activity()));
         histories.keySet().retainAll(next.topology().entries().keySet());
-        feed.publish("cluster", ClusterDocument.of(next, shards.of(next.nodes()), left.in(next), caller));
+        feed.publish("cluster", ClusterDocument.of(next, count, shards.of(next.nodes()), left.in(next), caller));
         feed.publish("events", timeline.entries());
         feed.publish("commands", CommandsDocument.of(next));
-        Sizes.Document measured = sizes.document();
-        if (measured != null) {
-            feed.publish("sizes", measured);
-        }
+        sizes.publish();
     }
 
     @Override

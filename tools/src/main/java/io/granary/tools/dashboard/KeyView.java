@@ -1,51 +1,62 @@
 package io.granary.tools.dashboard;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.granary.resp.Frame;
-import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.NodeDatabase;
 import java.io.IOException;
-import java.util.Base64;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Shows the value of a key, a part at a time. */
 record KeyView(Access access, Supplier<Picture> picture) implements Route {
 
-    /**
-     * @param name the bytes of the key in base64
-     * @param length this and the next ones are those of the {@link Part}
-     */
+    private static final String GONE = "the key has expired, or was deleted";
+
+    /** @param others the keys with the same name in other databases, if the request has named no database */
     record Document(
-            String name, String text, String type, String encoding, long ttlMs, long memory, int slot, int database, String node,
-            long length, @Nullable String content, int cut, List<String> columns, List<List<String>> rows, String after) {}
+            @JsonUnwrapped Key key, String encoding, long ttlMs, long memory, int slot, String node, List<Key> others,
+            @JsonUnwrapped Part part) {}
 
     @Override
     public Document answer(Map<String, String> parameters) throws IOException {
-        byte[] key = Base64.getUrlDecoder().decode(parameters.getOrDefault("name", ""));
-        int slot = Slot.of(key);
+        byte[] name = Key.decoded(parameters.getOrDefault("name", ""));
+        String number = parameters.get("database");
+        if (number != null) {
+            return read(name, new NodeDatabase(Integer.parseInt(parameters.getOrDefault("server", "0")), Integer.parseInt(number)),
+                    List.of(), parameters);
+        }
+        // HOTKEYS does not report the database of a key
+        List<String> problems = new ArrayList<>(picture.get().missingKeys());
+        List<Key> keys = KeyLookup.named(name, picture.get(), access, problems::add);
+        if (keys.isEmpty()) {
+            throw new IOException(problems.isEmpty() ? GONE : "the key was not found; " + String.join("; ", problems));
+        }
+        return read(name, new NodeDatabase(keys.getFirst().server(), keys.getFirst().database()), keys.subList(1, keys.size()), parameters);
+    }
+
+    private Document read(byte[] name, NodeDatabase database, List<Key> others, Map<String, String> parameters) throws IOException {
+        int slot = database.slotOf(name);
         NodePicture owner = picture.get().owners().stream().filter(node -> node.slots().contains(slot)).findFirst()
                 .orElseThrow(() -> new IOException("slot " + slot + " has no owner that answers"));
-        try (Connection connection = Connection.open(owner.address(), access)) {
-            int database = Integer.parseInt(parameters.getOrDefault("database", "0"));
-            if (database > 0) {
-                connection.call("SELECT", database);
-            }
-            List<Frame> about = connection.callAll(List.of(new Object[] {"TYPE", key}, new Object[] {"PTTL", key},
-                    new Object[] {"MEMORY", "USAGE", key}, new Object[] {"OBJECT", "ENCODING", key}));
+        try (Connection connection = database.connect(owner.address(), access)) {
+            List<Frame> about = connection.callAll(List.of(new Object[] {"TYPE", name}, new Object[] {"PTTL", name},
+                    new Object[] {"MEMORY", "USAGE", name}, new Object[] {"OBJECT", "ENCODING", name}));
             String type = ErrorReply.check(about.getFirst()).text();
             if (type.equals("none")) {
-                throw new IOException("the key has expired, or was deleted");
+                throw new IOException(GONE);
+            }
+            if (!parameters.getOrDefault("type", type).equals(type)) {
+                throw new IOException("the key was replaced by one of another type");
             }
             long memory = ValueReader.number(about.get(2));
-            Part part = new ValueReader(connection, key, memory, parameters.getOrDefault("after", "")).read(type);
-            return new Document(KeySearch.encoded(new Frame.Bulk(key)), ReadableText.of(key, false), type,
-                    about.get(3) instanceof Frame.Bulk encoding ? encoding.text() : "", ValueReader.number(about.get(1)), memory, slot,
-                    database, owner.address().toString(), part.length(), part.content(), part.cut(), part.columns(), part.rows(),
-                    part.after());
+            return new Document(Key.of(name, type, database), about.get(3) instanceof Frame.Bulk encoding ? encoding.text() : "",
+                    ValueReader.number(about.get(1)), memory, slot, owner.address().toString(), others,
+                    new ValueReader(connection, name, memory, parameters).read(type));
         }
     }
 }

@@ -9,6 +9,7 @@ import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.NodeProblem;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.OpenSlot;
+import io.granary.tools.cluster.StandaloneReport;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +90,12 @@ record NodePicture(
     /** The keys of all databases, or -1 if the node does not answer. */
     long keys() {
         return problem() == null ? sample.keys() : -1;
+    }
+
+    /** As {@link #keys}, with those of the standalone servers that the node serves. */
+    long servedKeys() {
+        return problem() != null ? -1
+                : keys() + StandaloneReport.servedKeys(sample.info()).values().stream().mapToLong(Long::longValue).sum();
     }
 
     /**

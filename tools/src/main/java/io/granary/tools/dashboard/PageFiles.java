@@ -17,7 +17,8 @@ final class PageFiles {
             Map.entry("/", "page/index.html"),
             own("page.css"), own("icon.svg"), own("main.js"), own("server.js"), own("elements.js"), own("numbers.js"),
             own("topology.js"), own("slots.js"), own("colours.js"), own("charts.js"), own("timeline.js"), own("commands.js"),
-            own("keys.js"), own("sizes.js"), own("actions.js"), own("pair.js"),
+            own("keys.js"), own("sizes.js"), own("actions.js"), own("pair.js"), own("address.js"), own("storage.js"),
+            own("token.js"), own("names.js"), own("value.js"), own("series.js"), own("work.js"), own("dialog.js"),
             Map.entry("/uPlot.js", CHARTS + "uPlot.iife.min.js"),
             Map.entry("/uPlot.css", CHARTS + "uPlot.min.css"));
 

@@ -1,5 +1,6 @@
 package io.granary.tools.dashboard;
 
+import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Contact;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -74,10 +76,21 @@ record Picture(long atMs, Topology topology, List<NodePicture> nodes) {
         return node(id).map(node -> node.address().toString()).orElse(id);
     }
 
-    /** The activity of all nodes together. The keys of replicas do not count again. */
-    Activity total() {
-        Activity all = nodes.stream().map(NodePicture::activity).reduce(Activity.UNKNOWN, Activity::plus);
-        return all.withKeys(owners().stream().mapToDouble(NodePicture::keys).sum());
+    /** The activity of all nodes together. The sum of their keys would count those of replicas again. */
+    Activity total(long keys) {
+        return nodes.stream().map(NodePicture::activity).reduce(Activity.UNKNOWN, Activity::plus).withKeys((double) keys);
+    }
+
+    /** Why the {@link #owners} do not have all keys; empty if they do. */
+    List<String> missingKeys() {
+        List<String> reasons = new ArrayList<>();
+        nodes.stream().filter(node -> node.problem() != null && !node.slots().isEmpty())
+                .forEach(node -> reasons.add("the keys of " + node.address() + " are missing, because it does not answer"));
+        int unowned = Slot.COUNT - nodes.stream().mapToInt(node -> node.slots().size()).sum();
+        if (unowned > 0) {
+            reasons.add(String.format(Locale.ROOT, "the keys of %,d of the slots are missing, because no owner is known", unowned));
+        }
+        return reasons;
     }
 
     List<NodePicture> answering() {

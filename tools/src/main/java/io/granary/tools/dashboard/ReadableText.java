@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 
 /**
  * Bytes of keys and values as text for people. UTF-8 is shown as it is. Bytes that are no UTF-8 become {@code \xff}, and
- * characters that cannot be seen or that change the order of others become {@code \u202e}. So two different names always look
- * different.
+ * characters that cannot be seen or that change the order of others become {@code \u202e}. In a name, a backslash is doubled,
+ * so {@link SearchText} can restore its bytes. A value keeps its backslashes, lines and kinds of space.
  */
 final class ReadableText {
 
@@ -25,6 +25,18 @@ final class ReadableText {
         return of(reply.text().getBytes(StandardCharsets.ISO_8859_1), false);
     }
 
+    /** A value, or one of its elements. */
+    static String value(Frame reply) {
+        return of(reply.text().getBytes(StandardCharsets.ISO_8859_1), true);
+    }
+
+    /** A value that is decoded already. */
+    static String value(String characters) {
+        StringBuilder text = new StringBuilder(characters.length());
+        append(text, characters, true);
+        return text.toString();
+    }
+
     /** A value in one line for people; the elements of an array with commas. */
     static String line(Frame value) {
         return switch (value) {
@@ -34,15 +46,15 @@ final class ReadableText {
         };
     }
 
-    /** @param lines whether line ends and tabs stay as they are */
-    static String of(byte[] bytes, boolean lines) {
+    /** @param value false for a name */
+    static String of(byte[] bytes, boolean value) {
         StringBuilder text = new StringBuilder(bytes.length);
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length + 1);
         while (true) {
             CoderResult result = decoder.decode(in, out, true);
-            append(text, out.flip(), lines);
+            append(text, out.flip(), value);
             out.clear();
             if (!result.isError()) {
                 return text.toString();
@@ -54,11 +66,11 @@ final class ReadableText {
         }
     }
 
-    private static void append(StringBuilder text, CharBuffer characters, boolean lines) {
+    private static void append(StringBuilder text, CharSequence characters, boolean value) {
         characters.codePoints().forEach(each -> {
             if (each == '\\') {
-                text.append(lines ? "\\" : "\\\\");
-            } else if ((lines && (each == '\n' || each == '\t')) || isVisible(each)) {
+                text.append(value ? "\\" : "\\\\");
+            } else if (isVisible(each) || (value ? isSpace(each) || shapesText(each) : shapesText(each) && endsBeyondAscii(text))) {
                 text.appendCodePoint(each);
             } else {
                 text.append(switch (each) {
@@ -70,6 +82,20 @@ final class ReadableText {
                 });
             }
         });
+    }
+
+    private static boolean isSpace(int character) {
+        return character == '\n' || character == '\t' || Character.getType(character) == Character.SPACE_SEPARATOR;
+    }
+
+    /** The joiners and direction marks of scripts such as Persian, and the joiner and the tags of emoji. */
+    private static boolean shapesText(int character) {
+        return (character >= 0x200c && character <= 0x200f) || character == 0x061c || (character >= 0xe0020 && character <= 0xe007f);
+    }
+
+    /** After an ASCII character, a joiner has no visible effect, and would only make two names look alike. */
+    private static boolean endsBeyondAscii(StringBuilder text) {
+        return !text.isEmpty() && text.charAt(text.length() - 1) >= 0x80;
     }
 
     private static boolean isVisible(int character) {

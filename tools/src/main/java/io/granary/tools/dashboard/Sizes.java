@@ -1,153 +1,114 @@
 package io.granary.tools.dashboard;
 
-import io.granary.resp.Frame;
-import io.granary.resp.Frame.IntegerFrame;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.granary.tools.client.Access;
-import io.granary.tools.client.Connection;
-import io.granary.tools.cluster.Databases;
-import io.granary.tools.cluster.Reason;
+import io.granary.tools.cluster.KeyMemory;
+import io.granary.tools.cluster.KeyMemoryScan;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Measures the memory of all keys when a user asks for it: the sum for each type, and the largest keys. It reads some thousand
- * keys a second of each node, so that clients are not disturbed.
- */
+/** Measures the memory of all keys when a user asks for it, and tells the page the result so far. */
 final class Sizes {
 
-    private static final int KEYS_AT_ONCE = 100;
-    private static final long PAUSE_MS = 20;
-    private static final int LARGEST_SHOWN = 25;
-    private static final String BEGIN = "0";
-    private static final Comparator<Large> BY_SIZE = Comparator.comparingLong(Large::bytes);
+    /** As {@link KeyMemory.Prefix}, with the name for people. */
+    record Prefix(String text, int depth, long keys, long bytes, boolean exact) {}
 
-    record Type(String type, long keys, long bytes) {}
+    record Large(@JsonUnwrapped Key key, long bytes) {}
 
-    /** @param name the bytes of the key in base64 */
-    record Large(String name, String text, String type, int database, long bytes) {}
-
+    /**
+     * @param stopped whether a user has stopped the measurement before its end
+     * @param problems the reasons why keys are missing
+     */
     record Document(
-            boolean running, long measured, long expected, List<Type> types, List<Large> largest, List<String> problems) {}
+            long startedMs, boolean running, boolean stopped, long measured, long expected, long bytes, List<KeyMemory.Type> types,
+            List<Prefix> prefixes, List<Large> largest, List<String> problems) {}
 
     /** One measurement. */
-    private static final class Run {
-        final Map<String, Type> types = new HashMap<>();
-        final PriorityQueue<Large> largest = new PriorityQueue<>(BY_SIZE);
-        final List<String> problems = new ArrayList<>();
-        final long expected;
-        int nodesLeft;
-        volatile boolean stopped;
+    private final class Run {
+        private final long startedMs = System.currentTimeMillis();
+        private final Picture start = picture.get();
+        private final KeyMemory memory = new KeyMemory();
+        private final List<String> problems = new ArrayList<>(start.missingKeys());
+        private int nodesLeft = start.owners().size();
+        private volatile boolean stopped;
 
-        Run(long expected, int nodes) {
-            this.expected = expected;
-            this.nodesLeft = nodes;
-        }
-
-        synchronized void add(Large key) {
-            types.merge(key.type, new Type(key.type, 1, key.bytes), (a, b) -> new Type(a.type, a.keys + b.keys, a.bytes + b.bytes));
-            largest.add(key);
-            if (largest.size() > LARGEST_SHOWN) {
-                largest.remove();
+        void measure(NodePicture node) {
+            List<String> ofNode = List.of(node.address() + ": an error in the dashboard");
+            try {
+                ofNode = KeyMemoryScan.run(node.address(), access, memory, () -> stopped);
+            } finally {
+                end(ofNode);
             }
         }
 
-        synchronized void end(@Nullable String problem) {
-            nodesLeft--;
-            if (problem != null) {
-                problems.add(problem);
+        private synchronized void end(List<String> ofNode) {
+            problems.addAll(ofNode);
+            if (--nodesLeft == 0 && !picture.get().topology().owned().equals(start.topology().owned())) {
+                problems.add("slots have changed their owner during the measurement, so keys may be missing or counted twice");
             }
+        }
+
+        synchronized boolean isRunning() {
+            return nodesLeft > 0 && !stopped;
+        }
+
+        synchronized void stop() {
+            stopped = nodesLeft > 0 || stopped;
         }
 
         synchronized Document document() {
-            return new Document(nodesLeft > 0, types.values().stream().mapToLong(Type::keys).sum(), expected,
-                    types.values().stream().sorted(Comparator.comparingLong(Type::bytes).reversed()).toList(),
-                    largest.stream().sorted(BY_SIZE.reversed()).toList(), List.copyOf(problems));
+            KeyMemory.Report sums = memory.report();
+            return new Document(startedMs, isRunning(), stopped, sums.keys(),
+                    start.owners().stream().mapToLong(NodePicture::servedKeys).sum(), sums.bytes(), sums.types(),
+                    sums.prefixes().stream().map(prefix -> new Prefix(
+                            ReadableText.of(prefix.name(), false), prefix.depth(), prefix.keys(), prefix.bytes(), prefix.exact())).toList(),
+                    sums.largest().stream().map(key -> new Large(Key.of(key.name(), key.type(), key.database()), key.bytes())).toList(),
+                    List.copyOf(problems));
         }
     }
 
     private final Access access;
     private final Supplier<Picture> picture;
-    private volatile @Nullable Run run;
+    private final Feed feed;
+    private @Nullable Run run;
 
-    Sizes(Access access, Supplier<Picture> picture) {
+    Sizes(Access access, Supplier<Picture> picture, Feed feed) {
         this.access = access;
         this.picture = picture;
+        this.feed = feed;
     }
 
     Map<String, Route> routes() {
         return Map.of("sizes-start", _ -> start(), "sizes-stop", _ -> stop());
     }
 
-    private synchronized Document start() throws IOException {
-        Run last = run;
-        if (last != null && last.document().running() && !last.stopped) {
+    private synchronized Map<String, Boolean> start() throws IOException {
+        if (run != null && run.isRunning()) {
             throw new IOException("the keys are being measured already");
         }
-        List<NodePicture> owners = picture.get().owners();
-        Run next = new Run(owners.stream().mapToLong(NodePicture::keys).sum(), owners.size());
+        Run next = new Run();
         run = next;
-        owners.forEach(owner -> Thread.ofVirtual().name("sizes").start(() -> measure(next, owner)));
-        return next.document();
-    }
-
-    Map<String, Boolean> stop() {
-        Run last = run;
-        if (last != null) {
-            last.stopped = true;
-        }
+        next.start.owners().forEach(owner -> Thread.ofVirtual().name("sizes").start(() -> next.measure(owner)));
+        publish();
         return Map.of("ok", true);
     }
 
-    /** The result so far; null if no user has asked for it. */
-    @Nullable Document document() {
-        Run last = run;
-        return last == null ? null : last.document();
+    synchronized Map<String, Boolean> stop() {
+        if (run != null) {
+            run.stop();
+        }
+        publish();
+        return Map.of("ok", true);
     }
 
-    private void measure(Run now, NodePicture node) {
-        String problem = null;
-        try (Connection connection = Connection.open(node.address(), access)) {
-            for (int database : Databases.withKeys(connection::callAll)) {
-                if (database > 0) {
-                    connection.call("SELECT", database);
-                }
-                String cursor = BEGIN;
-                do {
-                    List<Frame> reply = connection.call("SCAN", cursor, "COUNT", KEYS_AT_ONCE).items();
-                    cursor = reply.getFirst().text();
-                    measure(now, connection, database, reply.get(1).items());
-                    Thread.sleep(PAUSE_MS);
-                } while (!cursor.equals(BEGIN) && !now.stopped);
-            }
-        } catch (IOException e) {
-            problem = node.address() + ": " + Reason.of(e);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        } finally {
-            now.end(problem);
-        }
-    }
-
-    private static void measure(Run now, Connection connection, int database, List<Frame> keys) throws IOException {
-        List<Object[]> questions = new ArrayList<>();
-        for (Frame key : keys) {
-            byte[] name = ((Frame.Bulk) key).bytes();
-            questions.add(new Object[] {"TYPE", name});
-            questions.add(new Object[] {"MEMORY", "USAGE", name});
-        }
-        List<Frame> replies = connection.callAll(questions);
-        for (int i = 0; i < keys.size(); i++) {
-            if (replies.get(2 * i + 1) instanceof IntegerFrame(long bytes)) {
-                now.add(new Large(KeySearch.encoded(keys.get(i)), ReadableText.of(keys.get(i)), replies.get(2 * i).text(),
-                        database, bytes));
-            }
+    /** Sends the result so far to the pages, if a user has asked for one. */
+    synchronized void publish() {
+        if (run != null) {
+            feed.publish("sizes", run.document());
         }
     }
 }

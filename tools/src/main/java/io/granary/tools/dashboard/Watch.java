@@ -107,11 +107,11 @@ final class Watch implements AutoCloseable {
         return questions;
     }
 
-    /** Whether the node has changed its role or its config epoch, as a replica does that becomes a primary. */
+    /** Whether the node has changed its role or its config epoch, as a replica does that becomes a primary, or is migrating slots. */
     private static boolean hasNews(NodeWatch node) {
         Sample last = node.last();
         Sample before = node.before();
-        return before != Sample.NONE && (last.isPrimary() != before.isPrimary()
+        return before != Sample.NONE && (last.isPrimary() != before.isPrimary() || !last.migrations().isEmpty()
                 || !last.cluster().text("cluster_my_epoch").equals(before.cluster().text("cluster_my_epoch")));
     }
 

@@ -49,6 +49,10 @@ final class FailoverCommand implements Callable<Integer> {
             description = "fail over all primaries with slots on this host, by name or address")
     private @Nullable String hostName;
 
+    /** An automatic failover can promote the node at any moment after the dashboard has checked its plan. */
+    @Option(names = "--only-replica", hidden = true, description = "fail if NODE is a primary, instead of replacing it")
+    private boolean onlyReplica;
+
     @Mixin
     private MemoryOption limits = new MemoryOption();
 
@@ -158,6 +162,8 @@ final class FailoverCommand implements Callable<Integer> {
     private NodeReport replicaFor(NodeReport node, Failover failover) throws IOException {
         if (!node.isPrimary()) {
             node.requireReachable();
+        } else if (onlyReplica) {
+            throw new IOException(node.address() + " is already the primary; nothing was changed");
         }
         return failover.candidate(node, manner(), _ -> true).orElseThrow(() -> new ClusterUnhealthy(
                 node.address() + " has no replica in step that could take over; granary check says why,"

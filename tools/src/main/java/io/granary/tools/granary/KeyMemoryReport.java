@@ -6,6 +6,7 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.KeyMemory;
 import io.granary.tools.cluster.KeyMemoryScan;
+import io.granary.tools.cluster.NodeDatabase;
 import io.granary.tools.cluster.Survey;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -56,8 +57,8 @@ record KeyMemoryReport(KeyMemory.Report sums, List<String> problems) {
     private Table largest() {
         Table table = new Table("memory", "type", "database", "largest keys");
         sums.largest().stream().limit(LARGEST_SHOWN).forEach(key -> table.row(Table.size(key.bytes()), key.type(),
-                key.database() + (key.standaloneServer() == KeyMemory.NOT_STANDALONE ? ""
-                        : " of standalone server " + (key.standaloneServer() + 1)), quoted(key.name())));
+                key.database().number() + (key.database().server() == NodeDatabase.NOT_STANDALONE ? ""
+                        : " of standalone server " + key.database().server()), quoted(key.name())));
         return table;
     }
 
@@ -92,10 +93,10 @@ record KeyMemoryReport(KeyMemory.Report sums, List<String> problems) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("key", new String(key.name(), StandardCharsets.UTF_8));
         facts.put("type", key.type());
-        if (key.standaloneServer() != KeyMemory.NOT_STANDALONE) {
-            facts.put("standaloneServer", key.standaloneServer() + 1);
+        if (key.database().server() != NodeDatabase.NOT_STANDALONE) {
+            facts.put("standaloneServer", key.database().server());
         }
-        facts.put("database", key.database());
+        facts.put("database", key.database().number());
         facts.put("bytes", key.bytes());
         return facts;
     }

@@ -115,7 +115,7 @@ class KeysTest {
         assertThat(row(view("top", ""), 3)).containsExactly("decay", "0.9");
         assertThat(row(view("digest", ""), 0)).containsExactly("Compression", "100");
         assertThat(row(view("array", ""), 1)).containsExactly("4", "b");
-        assertThat(row(view("vectors", ""), 0)).containsExactly("a\\tb", "{\"a\":1}");
+        assertThat(row(view("vectors", ""), 0)).containsExactly("a\tb", "{\"a\":1}", "1.0, 0.0");
         assertThat(row(view("paths", ""), 0)).containsExactly("/a/b", "f: 1\ng: 2");
         assertThat(view("missing", "").get("problem").asText()).isEqualTo("the key has expired, or was deleted");
     }
@@ -175,13 +175,19 @@ class KeysTest {
     }
 
     @Test
-    void aStringIsCutAndLargeElementsAreNotAskedFor() throws IOException, InterruptedException {
+    void largeStringsAndElementsAreCutAndHugeOnesAreNotAskedFor() throws IOException, InterruptedException {
         write("SETRANGE", "large", 1_000_000, "end");
         write("RPUSH", "heavy", "x".repeat(9_000_000));
 
         assertThat(view("large", "").get("cut").asInt()).isEqualTo(64 * 1024);
         assertThat(view("large", "").get("length").asInt()).isEqualTo(1_000_003);
-        assertThat(view("heavy", "").get("problem").asText()).startsWith("the elements are too large to show");
+        assertThat(row(view("heavy", ""), 0).getLast()).hasSize(10_000).endsWith("x…");
+
+        write("RPUSH", "huge", new byte[70_000_000]);
+        JsonNode huge = view("huge", "");
+        write("DEL", "huge");
+        assertThat(huge.get("notice").asText()).startsWith("There is no preview");
+        assertThat(huge.get("length").asInt()).isOne();
     }
 
     @Test

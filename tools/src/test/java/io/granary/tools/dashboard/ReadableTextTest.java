@@ -39,6 +39,13 @@ class ReadableTextTest {
     }
 
     @Test
+    void joinersStayWhereTheyShapeTheText() {
+        assertThat(name("می\u200cخواهم 👩\u200d🌾")).isEqualTo("می\u200cخواهم 👩\u200d🌾");
+        assertThat(name("ad\u200dmin")).isEqualTo("ad\\u200dmin");
+        assertThat(ReadableText.value("\u200f10\u00a0€ \u202e")).isEqualTo("\u200f10\u00a0€ \\u202e");
+    }
+
+    @Test
     void aCharacterOfTwoUnitsIsNotCutInHalf() {
         assertThat(ReadableText.shortened("a🌾🌾🌾🌾", 4)).isEqualTo("a🌾…");
         assertThat(ReadableText.shortened("a🌾🌾🌾🌾", 5)).isEqualTo("a🌾…");

@@ -4,16 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.openqa.selenium.By;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.remote.RemoteWebDriver;
 
 /** Debian's chromium without a window, and what a user does with it. */
@@ -51,6 +59,53 @@ final class Browser implements AutoCloseable {
 
     void open(String url) {
         driver.get(url);
+    }
+
+    String url() {
+        return Objects.requireNonNull(driver.getCurrentUrl());
+    }
+
+    void reload() {
+        driver.navigate().refresh();
+    }
+
+    void back() {
+        driver.navigate().back();
+    }
+
+    /** Emulates a screen of a width in pixels, or ends that with 0. A window cannot be as narrow as a phone. */
+    void width(int pixels) {
+        String command = """
+                {"cmd": "Emulation.setDeviceMetricsOverride",
+                 "params": {"width": %s, "height": 0, "deviceScaleFactor": 0, "mobile": false}}""".formatted(pixels);
+        URI devTools = URI.create(service.getUrl() + "/session/" + driver.getSessionId() + "/goog/cdp/execute");
+        HttpRequest request = HttpRequest.newBuilder(devTools).POST(HttpRequest.BodyPublishers.ofString(command)).build();
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            assertThat(http.sendAsync(request, HttpResponse.BodyHandlers.discarding()).join().statusCode()).isEqualTo(200);
+        }
+    }
+
+    /** The exceptions that no script has caught since the last call. */
+    List<String> uncaughtErrors() {
+        return driver.manage().logs().get(LogType.BROWSER).getAll().stream().map(LogEntry::getMessage)
+                .filter(message -> message.contains("Uncaught")).toList();
+    }
+
+    /** Replaces the content of a field. */
+    void type(String css, String text) {
+        element(css).clear();
+        element(css).sendKeys(text);
+    }
+
+    /** Drags from the middle of an element to the right. */
+    void drag(String css, int pixels) {
+        new Actions(driver).moveToElement(element(css)).clickAndHold().moveByOffset(pixels, 0).release().perform();
+    }
+
+    /** The text of each element, read in one moment. */
+    List<String> texts(String css) {
+        Object texts = driver.executeScript("return [...document.querySelectorAll(arguments[0])].map(each => each.textContent)", css);
+        return ((List<?>) Objects.requireNonNull(texts)).stream().map(String::valueOf).toList();
     }
 
     WebElement element(String css) {

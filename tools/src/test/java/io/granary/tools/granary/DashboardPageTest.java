@@ -79,7 +79,7 @@ class DashboardPageTest {
         browser.element("#pattern").sendKeys("page:*");
         browser.clickButton("Search");
         browser.await("#found", key);
-        browser.click("#found button");
+        browser.click("#found a");
         browser.await("#value h3", key);
         browser.await("#value td", MARKUP);
 

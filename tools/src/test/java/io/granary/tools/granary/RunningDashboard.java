@@ -22,7 +22,12 @@ final class RunningDashboard implements AutoCloseable {
 
     /** @param arguments behind the verb */
     RunningDashboard(String... arguments) throws IOException {
-        List<String> words = new ArrayList<>(List.of("dashboard", "--json", "--listen", "127.0.0.1:0"));
+        this(0, arguments);
+    }
+
+    /** @param port 0 for any */
+    RunningDashboard(int port, String... arguments) throws IOException {
+        List<String> words = new ArrayList<>(List.of("dashboard", "--json", "--listen", "127.0.0.1:" + port));
         words.addAll(List.of(arguments));
         CommandLine line = GranaryCli.commandLine();
         line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));

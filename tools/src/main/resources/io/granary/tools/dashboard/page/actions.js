@@ -1,17 +1,18 @@
 // Changes of the cluster. Each shows its plan first, and begins when the user agrees.
 
-import {find, make, say, table} from './elements.js';
+import {discardPlan, makePlan, open} from './dialog.js';
+import {find, make, table} from './elements.js';
 import {bytes, count, plural} from './numbers.js';
 import {on, order} from './server.js';
 
 const MEASURES = {slots: count, keys: count, memory: bytes, load: count};
 
-const dialog = find('dialog');
 let allowed = false;
 let shown = '';
 
 on('settings', settings => {
   allowed = !settings.readOnly;
+  find('read-only').hidden = allowed;
 });
 
 /** Offers what can be done with the cluster, or with the chosen node. */
@@ -30,48 +31,12 @@ export function show(cluster, chosen) {
 
 const action = (title, run) => make('button', {type: 'button', onclick: run}, title);
 
-/** Opens the dialog with fields, whose changes make a new plan. */
-function open(title, fields, plan) {
-  say(find('dialog-title'), title);
-  const result = make('div', {class: 'plan', 'aria-live': 'polite'});
-  find('dialog-body').replaceChildren(...fields, result);
-  const refresh = async () => {
-    const mine = {};
-    result.plan = mine;
-    result.replaceChildren(make('p', {class: 'note'}, 'Making a plan…'));
-    buttons(null);
-    try {
-      const {id, verb, content} = await plan();
-      if (result.plan !== mine) return;
-      result.replaceChildren(...content);
-      buttons(id ? {id, verb} : null);
-    } catch (problem) {
-      if (result.plan === mine) result.replaceChildren(make('p', {class: 'bad'}, problem.message));
-    }
-  };
-  dialog.refresh = refresh;
-  if (!dialog.open) dialog.showModal();
-  return refresh;
-}
-
-function buttons(plan) {
-  const run = async event => {
-    event.preventDefault();
-    try {
-      await order('run', {plan: plan.id});
-      dialog.close();
-    } catch (problem) {
-      find('dialog-body').append(make('p', {class: 'bad'}, problem.message));
-    }
-  };
-  find('dialog-buttons').replaceChildren(make('button', {value: 'cancel'}, plan ? 'Cancel' : 'Close'),
-    plan ? make('button', {class: 'primary', id: 'confirm', onclick: run}, plan.verb) : '');
-}
+const paragraphs = steps => steps.map(step => make('p', {}, step));
 
 function rebalance() {
-  const by = make('select', {onchange: () => dialog.refresh()}, ...Object.entries(
+  const by = make('select', {onchange: makePlan}, ...Object.entries(
     {slots: 'slots', keys: 'keys', memory: 'bytes', load: 'processor time'}).map(([value, text]) => make('option', {value}, text)));
-  const empty = make('input', {type: 'checkbox', checked: true, onchange: () => dialog.refresh()});
+  const empty = make('input', {type: 'checkbox', checked: true, onchange: makePlan});
   open('Rebalance', [
     make('label', {}, 'Every primary gets the same share of the ', by),
     make('label', {}, empty, ' also primaries without slots'),
@@ -84,51 +49,37 @@ function rebalance() {
       id: plan.id,
       verb: `Move ${plural(slots, 'slot', 'slots')}`,
       content: [
-        ...plan.first.map(task => make('p', {}, `First ${task}`)),
+        ...plan.warnings.map(warning => make('p', {class: 'warning'}, warning)),
+        ...paragraphs(plan.first.map(task => `First ${task}`)),
         table([['From', ''], ['To', ''], ['Slots', 'number']],
           plan.moves.map(move => [move.sourceAddress, move.targetAddress, count(move.slotCount)])),
         table([['Primary', ''], ['Now', 'number'], ['Then', 'number']],
           plan.nodes.map(node => [node.address, form(node[by.value]), form(node[`${by.value}Then`])])),
       ],
     };
-  })();
+  });
+  makePlan();
 }
 
 function failover(node) {
   open('Failover', [], async () => {
-    const plan = await order('plan-failover', {node: node.id});
-    return {id: plan.id, verb: 'Fail over', content: plan.steps.map(step => make('p', {}, step))};
-  })();
+    const plan = await order('plan-failover', {node: node.id, role: node.primary ? 'replica' : 'primary'});
+    return {id: plan.id, verb: 'Fail over', content: paragraphs(plan.steps)};
+  });
+  makePlan();
 }
 
 function addNode() {
-  const address = make('input', {placeholder: 'host:port', 'aria-label': 'Address of the new node', required: true});
-  const role = make('select', {'aria-label': 'Role'}, make('option', {value: 'replica'}, 'a replica'),
-    make('option', {value: 'primary'}, 'a primary without slots'));
-  const preview = open('Add a node', [
+  // An address that is half typed is not contacted.
+  const address = make('input', {placeholder: 'host:port', 'aria-label': 'Address of the new node', required: true, oninput: discardPlan});
+  const role = make('select', {'aria-label': 'Role', onchange: () => address.value && makePlan()},
+    make('option', {value: 'replica'}, 'a replica'), make('option', {value: 'primary'}, 'a primary without slots'));
+  open('Add a node', [
     make('label', {}, 'An empty node at ', address),
     make('label', {}, 'becomes ', role),
-    make('button', {type: 'button', onclick: () => preview()}, 'Show the plan'),
+    make('button', {}, 'Show the plan'),
   ], async () => {
     const plan = await order('plan-add-node', {address: address.value, role: role.value});
-    return {id: plan.id, verb: 'Add the node', content: plan.steps.map(step => make('p', {}, step))};
+    return {id: plan.id, verb: 'Add the node', content: paragraphs(plan.steps)};
   });
-  buttons(null);
-  address.addEventListener('keydown', event => {
-    if (event.key === 'Enter') {
-      event.preventDefault();   // which would close the dialog
-      preview();
-    }
-  });
-  address.focus();
-}
-
-/** Shows what a running action prints, and its result. */
-export function progress(work) {
-  const box = find('work');
-  box.hidden = false;
-  box.dataset.state = work.running ? 'running' : work.ok ? 'done' : 'failed';
-  const state = work.running ? 'running' : work.ok ? 'done' : 'failed';
-  box.replaceChildren(make('strong', {}, `${work.title}: ${state}`), make('pre', {}, work.lines.join('\n')),
-    work.running ? '' : make('button', {type: 'button', class: 'quiet', 'aria-label': 'Close', onclick: () => box.hidden = true}, '×'));
 }

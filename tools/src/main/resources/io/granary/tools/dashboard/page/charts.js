@@ -7,19 +7,24 @@ import {read} from './server.js';
 const HEIGHT = 110;
 const HOUR_MS = 3_600_000;
 
-/** Each chart has one or two lines; `row` is the place in the values that the server sends. */
+/** Each chart has one or two lines; `row` is the place in the values that the server sends. `tick` replaces `form` at the axis. */
 const CHARTS = [
   {title: 'Operations per second', form: amount, lines: [{row: 0}]},
   {title: 'Latency', form: microseconds, lines: [{row: 1, name: 'median'}, {row: 2, name: '99 %'}]},
   {title: 'Processor', form: percent, lines: [{row: 3}]},
   {title: 'Memory', form: bytes, binary: true, lines: [{row: 4}]},
-  {title: 'Keys', form: amount, lines: [{row: 5}]},
+  {title: 'Keys', form: count, tick: amount, lines: [{row: 5}]},
   {title: 'Network', form: bytesPerSecond, binary: true, lines: [{row: 6, name: 'in'}, {row: 7, name: 'out'}]},
   {title: 'Clients', form: count, lines: [{row: 8}]},
   {title: 'Hit rate', form: percent, lines: [{row: 9}], most: 100},
   {title: 'Replication lag', form: bytes, binary: true, lines: [{row: 10}]},
 ];
 const POWERS_OF_TWO = Array.from({length: 50}, (_, i) => 2 ** i);
+
+const themed = name => getComputedStyle(document.documentElement).getPropertyValue(name);
+export const lineColour = index => themed(`--line-${index + 1}`);
+export const axisStyle = {stroke: () => themed('--muted'), font: '11px system-ui', ticks: {show: false},
+  grid: {stroke: () => themed('--grid'), width: 1}};
 
 const scope = find('scope');
 const span = find('span');
@@ -99,20 +104,16 @@ export function draw() {
 
 function plot(chart, figure) {
   say(figure.querySelector('span'), chart.title);
-  const style = getComputedStyle(document.documentElement);
-  const colours = ['--line-1', '--line-2'].map(name => style.getPropertyValue(name));
-  const axis = {stroke: style.getPropertyValue('--muted'), font: '11px system-ui', ticks: {show: false},
-    grid: {stroke: style.getPropertyValue('--grid'), width: 1}};
   const place = figure.querySelector('.plot');
   return new uPlot({
     width: place.clientWidth, height: HEIGHT, legend: {show: false}, padding: [8, 4, 0, 0],
     cursor: {sync: {key: 'activity'}, y: false, points: {size: 6}},
     hooks: {setLegend: [plot => hover(plot, chart, figure)]},
     scales: {y: {range: (_, low, high) => [0, chart.most ?? Math.max(high ?? 0, 1) * 1.1]}},
-    axes: [{...axis, size: 22, space: 42, grid: {show: false}, 
+    axes: [{...axisStyle, size: 22, space: 42, grid: {show: false},
       values: (plot, ticks) => ticks.map(tick => plot.valToPos(tick, 'x') < 16 ? '' : clock(tick).slice(0, 5))},
-      {...axis, size: 58, space: 32, incrs: chart.binary ? POWERS_OF_TWO : undefined, values: (_, ticks) => ticks.map(chart.form)}],
-    series: [{}, ...chart.lines.map((_, i) => ({stroke: colours[i], width: 1.5, fill: i === 0 ? colours[0] + '1c' : undefined,
+      {...axisStyle, size: 58, space: 32, incrs: chart.binary ? POWERS_OF_TWO : undefined, values: (_, ticks) => ticks.map(chart.tick ?? chart.form)}],
+    series: [{}, ...chart.lines.map((_, i) => ({stroke: lineColour(i), width: 1.5, fill: i === 0 ? lineColour(0) + '1c' : undefined,
       points: {show: false}}))],
   }, [[], ...chart.lines.map(() => [])], place);
 }

@@ -1,7 +1,7 @@
 // Slow commands, hot keys and blocked clients of all nodes.
 
-import {find, make, say, table} from './elements.js';
-import {open} from './keys.js';
+import {keyLink} from './address.js';
+import {find, make, problemLines, say, table} from './elements.js';
 import {bytesPerSecond, duration, microseconds, percent, time} from './numbers.js';
 import {order} from './server.js';
 
@@ -31,12 +31,6 @@ export function show({slow, blocked}) {
     'No client waits in a command such as BLPOP.'));
 }
 
-/** The value of a key is in the view of the keys. */
-function look(key) {
-  document.querySelector('[data-view=keys]').click();
-  open({name: key.name, database: 0});
-}
-
 find('measure-hot').addEventListener('click', async event => {
   const button = event.currentTarget;
   button.disabled = true;
@@ -44,10 +38,9 @@ find('measure-hot').addEventListener('click', async event => {
   try {
     const {seconds, keys, problems} = await order('hot-keys');
     say(find('hot-note'), `in ${seconds} seconds`);
-    find('hot').replaceChildren(...problems.map(problem => make('p', {class: 'bad'}, problem)), table(
+    find('hot').replaceChildren(...problemLines(problems), table(
       [['Of a core', 'number'], ['Network', 'number'], ['Key', 'wide text'], ['Node', '']],
-      keys.map(key => [percent(100 * key.time), bytesPerSecond(key.bytesPerSecond),
-        make('button', {type: 'button', class: 'link', onclick: () => look(key)}, key.text), key.node]),
+      keys.map(key => [percent(100 * key.time), bytesPerSecond(key.bytesPerSecond), keyLink(key, key.text), key.node]),
       'No command with a key has run.'));
   } catch (problem) {
     say(find('hot-note'), problem.message);

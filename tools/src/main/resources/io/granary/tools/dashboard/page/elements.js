@@ -26,3 +26,11 @@ export function table(columns, rows, nothing) {
     make('thead', {}, make('tr', {}, ...columns.map(([title, kind]) => make('th', {class: kind, scope: 'col'}, title)))),
     make('tbody', {}, ...rows.map(row => make('tr', {}, ...row.map((cell, i) => make('td', {class: columns[i][1]}, cell))))));
 }
+
+export const problemLines = problems => [...problems].map(problem => make('p', {class: 'bad problem'}, problem));
+
+/** Scrolls to an element, unless its beginning is in the upper part of the window. */
+export function reveal(element) {
+  const {top} = element.getBoundingClientRect();
+  if (top < document.querySelector('header').offsetHeight || top > innerHeight / 2) element.scrollIntoView();
+}

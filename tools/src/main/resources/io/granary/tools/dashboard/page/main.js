@@ -1,18 +1,23 @@
 // Connects the parts of the page.
 
 import * as actions from './actions.js';
+import * as address from './address.js';
 import * as charts from './charts.js';
 import * as colours from './colours.js';
 import * as commands from './commands.js';
-import {find, make, say} from './elements.js';
+import {find, make, reveal, say} from './elements.js';
 import * as keys from './keys.js';
 import {amount, bytes, duration, plural} from './numbers.js';
 import * as pair from './pair.js';
+import * as series from './series.js';
 import {listen, on} from './server.js';
 import * as sizes from './sizes.js';
 import * as slots from './slots.js';
+import {store, stored} from './storage.js';
 import * as timeline from './timeline.js';
 import * as topology from './topology.js';
+import * as value from './value.js';
+import * as work from './work.js';
 
 const SILENCE_MS = 6000;
 const HEALTH = {complete: 'ok', degraded: 'attention', interrupted: 'clients get errors'};
@@ -20,6 +25,7 @@ const VERDICT = /^.*?(?:[;:.](?= )|,(?= but )|$)/s;
 /** A command ends with its clause. */
 const COMMAND = /(?<=(?:[Rr]un|with) )(\S*granary .*?)(?=; |\. |$)/;
 
+const views = [...document.querySelectorAll('[data-view]')];
 let latest = null;
 let connection = '';
 let arrived = 0;
@@ -71,59 +77,62 @@ on('connection', problem => {
   report();
 });
 on('cluster', cluster => {
+  const first = !latest?.nodes.length;
   latest = cluster;
   arrived = Date.now();
   document.body.dataset.kind = cluster.cluster ? 'cluster' : 'server';
   say(document.querySelector('[data-view=cluster]'), cluster.cluster ? 'Cluster' : 'Server');
   colours.number(cluster.nodes);
   report();
-  say(find('summary'), `${plural(cluster.nodes.length, 'node', 'nodes')} · ${amount(cluster.total[5])} ${cluster.total[5] === 1 ? 'key' : 'keys'} · `
+  say(find('summary'), `${plural(cluster.nodes.length, 'node', 'nodes')} · `
+    + `${cluster.keysAccuracy} ${plural(cluster.total[5], 'key', 'keys')} · `.trimStart()
     + `${amount(cluster.total[0])} operations/s · ${bytes(cluster.total[4])}`
     + (cluster.backup ? ` · last backup ${duration(Math.max(0, cluster.at / 1000 - cluster.backup))} ago` : '')
     + (cluster.promise ? ` · promise: ${cluster.promise}` : ''));
   document.title = `${cluster.level === 'complete' ? '' : '⚠ '}Granary`;
-  draw();
+  if (first) navigate(address.current(), {});
+  else draw();
 });
 on('events', timeline.show);
 on('commands', commands.show);
 on('sizes', sizes.show);
-on('work', actions.progress);
+on('work', work.show);
 
-for (const button of document.querySelectorAll('[data-view]')) {
-  button.addEventListener('click', () => {
-    for (const other of document.querySelectorAll('[data-view]')) {
-      other.removeAttribute('aria-current');
-      find(other.dataset.view).hidden = other !== button;
-    }
-    button.setAttribute('aria-current', 'page');
-    if (button.dataset.view === 'keys') keys.show();
-    draw();
-  });
+/** Shows what the page's address names. Keys can be read as soon as the nodes are known. */
+function navigate(parameters, chosen) {
+  const shown = views.find(view => view.dataset.view === parameters.view) ?? views[0];
+  for (const view of views) {
+    view.ariaCurrent = view === shown ? 'page' : null;
+    view.href = address.urlWith({view: view.dataset.view});
+    find(view.dataset.view).hidden = view !== shown;
+  }
+  if (shown.dataset.view === 'keys' && latest?.nodes.length) {
+    keys.show(parameters, chosen);
+    value.show(parameters, chosen);
+    if ('match' in chosen) reveal(find('search').parentElement);
+  }
+  draw();
 }
+
+address.onChange(navigate);
+for (const view of views) view.addEventListener('click', event => address.follow(event, {view: view.dataset.view}));
 
 function recolour() {
   charts.recolour();
+  series.recolour();
   slots.draw(true);
   draw();
 }
 
-try {
-  const theme = localStorage.getItem('theme');
-  if (theme) document.documentElement.dataset.theme = theme;
-} catch {
-  // Without storage, the theme is that of the system.
-}
+if (stored('theme')) document.documentElement.dataset.theme = stored('theme');
 find('theme').addEventListener('click', () => {
   const theme = colours.isDark() ? 'light' : 'dark';
   document.documentElement.dataset.theme = theme;
-  try {
-    localStorage.setItem('theme', theme);
-  } catch {
-    // It lasts as long as the page.
-  }
+  store('theme', theme);
   recolour();
 });
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', recolour);
 
+navigate(address.current(), {});
 setInterval(report, 1000);
 listen();

@@ -33,4 +33,11 @@ export function duration(seconds) {
 
 export const time = ms => new Date(ms).toLocaleTimeString('en-GB');
 
+/** A local time such as 2027-01-31 12:00:00.250, without milliseconds if they are 0; empty if it is beyond the calendar. */
+export function dateTime(ms) {
+  const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) return '';
+  return date.toLocaleString('sv-SE') + (ms % 1000 ? `.${String(ms % 1000).padStart(3, '0')}` : '');
+}
+
 export const plural = (number, one, many) => `${count(number)} ${number === 1 ? one : many}`;

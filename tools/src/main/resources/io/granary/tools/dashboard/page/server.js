@@ -1,17 +1,9 @@
-// The connection to the dashboard's server. The token stands behind the # of the page's address.
+// The connection to the dashboard's server.
+
+import {accept, refusal, token} from './token.js';
 
 const listeners = new Map();
-const token = await enter(location.hash.slice(1));
-const headers = {Authorization: `Bearer ${token}`};
-
-/** Exchanges the invitation with which the browser was started for the token. */
-async function enter(given) {
-  if (!given.startsWith('once-')) return given;
-  const response = await fetch('api/enter', {method: 'POST', body: JSON.stringify({invitation: given})});
-  const {token} = await response.json();
-  history.replaceState(null, '', '#' + token);
-  return token;
-}
+const headers = {Authorization: `Bearer ${encodeURIComponent(token)}`};
 
 /** Calls `listener` with each document of a topic. */
 export function on(topic, listener) {
@@ -28,8 +20,10 @@ async function answer(response) {
   return facts;
 }
 
+/** Parameters without a value are left out. */
 export async function read(path, parameters) {
-  return answer(await fetch(`api/${path}?${new URLSearchParams(parameters)}`, {headers}));
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value != null));
+  return answer(await fetch(`api/${path}?${query}`, {headers}));
 }
 
 export async function order(path, parameters) {
@@ -41,6 +35,7 @@ async function receive() {
   const response = await fetch('api/stream', {headers});
   if (response.status === 401) return false;
   if (!response.ok) await answer(response);
+  accept();
   tell('connection', '');
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
@@ -66,8 +61,7 @@ export async function listen() {
       console.info(problem);
     }
     if (!welcome) {
-      tell('connection', token ? 'The dashboard was started again since. Open the address that it has printed.'
-        : 'The token is missing. Open the whole address that granary dashboard has printed, with the part behind the #.');
+      tell('connection', refusal());
       return;
     }
     tell('connection', 'The dashboard does not answer. This page tries again every second.');

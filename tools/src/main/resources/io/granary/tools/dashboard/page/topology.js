@@ -77,7 +77,7 @@ function update(cluster, node, busiest, chosen) {
   const used = bytes(memory) + (node.memoryMax > 0 ? ` of ${bytes(node.memoryMax)}` : '') + (saved ? ` · ${bytes(saved)} saved` : '');
   const place = [node.hostname, node.zone].filter(name => name).map(name => ` · ${name}`).join('');
   say(facts, node.problem ? node.problem : node.primary ? `lag ${bytes(lag)}${place}`
-    : `${cluster.cluster ? `${count(node.slotCount)} slots · ` : ''}${amount(node.keys)} ${node.keys === 1 ? 'key' : 'keys'} · ${used}${place}`);
+    : `${cluster.cluster ? `${count(node.slotCount)} slots · ` : ''}${plural(node.keys, 'key', 'keys')} · ${used}${place}`);
   load.style.width = `${100 * (operations ?? 0) / busiest}%`;
   const budget = Object.entries(node.memoryParts ?? {}).map(([part, size]) => `${part} ${bytes(size)}`).join(', ');
   button.title = `${node.address}${node.zone && ` in ${node.zone}`}, ${role}, ${STATES[node.state]}${node.problem ? ': ' + node.problem : ''}\n`
