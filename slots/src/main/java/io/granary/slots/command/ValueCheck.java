@@ -7,6 +7,7 @@ import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.memory.OpenGate;
 import io.granary.slots.memory.Reference;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
@@ -28,7 +29,7 @@ public final class ValueCheck {
 
     /** The classes in the allocator's package that allocate nothing. The gate is on the stack of each thread of a node. */
     private static final Set<String> NOT_ALLOCATING =
-            Set.of(Layouts.class.getName(), Reference.class.getName(), AllocationGate.class.getName());
+            Set.of(Layouts.class.getName(), Reference.class.getName(), AllocationGate.class.getName(), OpenGate.class.getName());
 
     private ValueCheck() {}
 
