@@ -167,7 +167,7 @@ public final class FlushUndo implements NodeFeature {
                     + " others were written since the flush"
                     + (undo.copied() == 0 ? "" : ". " + undo.copied() + " of them were copied")
                     + (undo.conflicts() == 0 ? "" : ". The node keeps the deleted values of " + undo.conflicts() + " of them")
-                    + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
+                    + (undo.problem().isEmpty() ? "" : ". It is incomplete: " + undo.problem()));
         } catch (RuntimeException | Error fault) {
             undo.stop("an internal fault");
             services.faults().report("UNDO", fault);

@@ -62,8 +62,6 @@ final class KeyReturn {
     private static final String WOULD_EVICT =
             "the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group";
     private static final String OTHER_DATA = "the node has other data now";
-    /** The errors of an owner that cannot store attributes at all, because it or one of its replicas is Redis or Valkey. */
-    private static final List<String> WITHOUT_ATTRIBUTES = List.of("ERR unknown command", "ERR This command needs feature level");
     private static final int NAMED_CONFLICTS_MAX = 10;
     /** Where RESTORE has its payload. */
     private static final int PAYLOAD = 3;
@@ -161,7 +159,7 @@ final class KeyReturn {
         return elsewhere;
     }
 
-    /** Why the undo has ended early; empty if it has not. */
+    /** Why the undo has ended early or is incomplete; empty otherwise. */
     String problem() {
         return problem;
     }
@@ -173,8 +171,12 @@ final class KeyReturn {
 
     /** Ends the undo after its current step. */
     void stop(String reason) {
-        problem = problem.isEmpty() && running ? reason : problem;
+        note(reason);
         stopped = true;
+    }
+
+    private void note(String reason) {
+        problem = problem.isEmpty() && running ? reason : problem;
     }
 
     void run(BackgroundCommands commands, MovedKeys moved) {
@@ -592,10 +594,12 @@ final class KeyReturn {
      * @param replies to the {@link FlushedKey#attributes}
      */
     private void stored(FlushedKey key, Pass pass, List<Frame> replies) {
-        String refusal = replies.stream().filter(Frame::isError).map(Frame::text)
-                .filter(error -> WITHOUT_ATTRIBUTES.stream().noneMatch(error::startsWith)).findFirst().orElse(null);
+        String refusal = replies.stream().filter(Frame::isError).map(Frame::text).findFirst().orElse(null);
         if (refusal != null && !isExpired(key.store(), key.address())) {
-            stop("the key " + DamagedKeys.shown(key.store(), key.address()) + " is back without its BLESS or LIMIT: " + refusal);
+            note("the key " + DamagedKeys.shown(key.store(), key.address()) + " is back without its BLESS or LIMIT: " + refusal);
+            if (key.table().first() == key.address()) {
+                key.table().skipFirst();
+            }
             return;
         }
         if (key.table().counts(key.address())) {

@@ -388,6 +388,17 @@ class FlushUndoTest {
     }
 
     @Test
+    void aKeyWhoseLimitIsRefusedIsKeptAndTheOthersComeBack() {
+        try (LiveServer server = TestNode.start("--rename-command", "LIMIT", "CAP"); Connection client = server.connect()) {
+            run(client, "RPUSH jobs mail", "CAP jobs MAXLEN 9", "MSET a 1 b 2 c 3 d 4", "FLUSHALL", "UNDO FLUSHALL");
+            await().until(() -> number(client, "running") == 0);
+
+            assertThat(status(client).get("problem").text()).contains("\"jobs\" is back without its BLESS or LIMIT");
+            assertThat(List.of(integer(client.ask("DBSIZE")), number(client, "deleted"))).containsExactly(5L, 1L);
+        }
+    }
+
+    @Test
     void invalidOptionsAreRefused() {
         try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
             assertThat(client.cli("UNDO", "FLUSHALL", "PREFIX")).contains("syntax error");
