@@ -35,7 +35,8 @@ public final class CapabilityCommands {
                         .flags(NOSCRIPT, LOADING, STALE),
                 Command.of("CLIENT NO-KEY-EVICTION", "<ON | OFF>", CapabilityCommands::noKeyEviction)
                         .reach(Reach.REQUEST)
-                        .doc("Granary 0.8.0", "O(1)", "Makes a full node reject the writes of this client instead of evicting keys.")
+                        .doc("Granary 0.8.0", "O(1)", "Makes a full node reject the writes of this client instead of evicting keys. "
+                                + "Only `RESTORE` counts with its real size; other writes count with the length of their request.")
                         .flags(NOSCRIPT, LOADING, STALE));
     }
 

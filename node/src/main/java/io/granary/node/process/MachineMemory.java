@@ -49,14 +49,18 @@ final class MachineMemory {
 
     /** The part of the limit that is not free, if this process takes so many bytes. */
     long usedBytes(long ownBytes) {
+        return Math.max(ownBytes, totalBytes - availableBytes());
+    }
+
+    /** What all processes can still take; the highest number if the system does not tell. */
+    long availableBytes() {
         String memory = Machine.read(memoryFile);
         long availableKilobytes = find(AVAILABLE, memory);
         if (availableKilobytes == UNKNOWN) {
-            return ownBytes;
+            return Long.MAX_VALUE;
         }
         // Linux kills no process while it can swap
-        long availableBytes = (availableKilobytes + Math.max(0, find(FREE_SWAP, memory))) * 1024 + zfsCacheBytes();
-        return Math.max(ownBytes, totalBytes - availableBytes);
+        return (availableKilobytes + Math.max(0, find(FREE_SWAP, memory))) * 1024 + zfsCacheBytes();
     }
 
     private long spareBytes() {

@@ -83,6 +83,11 @@ public final class MemoryLimit {
         return systemBytes;
     }
 
+    /** See {@link MemoryMeter#machineAvailableBytes}. */
+    long machineAvailableBytes() {
+        return meter == null ? NONE : meter.machineAvailableBytes();
+    }
+
     private long assignedBytes() {
         long bytes = configured.value();
         return Math.min(systemBytes, bytes == 0 ? NONE : bytes);

@@ -13,6 +13,11 @@ public interface MemoryMeter {
         return Long.MAX_VALUE;
     }
 
+    /** What all processes of the machine can still take, with its swap space; the highest number if that is unknown. */
+    default long machineAvailableBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** The memory that counts towards a limit, which may be lower than that of the system; 0 where the system does not tell. */
     long usedBytes(long limitBytes);
 

@@ -40,6 +40,11 @@ public final class ProcessMemory implements MemoryMeter {
         return machine.limitBytes();
     }
 
+    @Override
+    public long machineAvailableBytes() {
+        return machine.availableBytes();
+    }
+
     /** Other processes count towards the limit of the group or the machine, but not towards a {@code memory-limit} below it. */
     @Override
     public long usedBytes(long limitBytes) {

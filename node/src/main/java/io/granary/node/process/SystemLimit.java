@@ -1,7 +1,6 @@
 package io.granary.node.process;
 
 import io.granary.node.process.MemoryMeter.Refusal;
-import io.granary.node.system.Machine;
 
 /**
  * The memory beyond which Linux kills the process: that of its cgroup, or of the machine. The data of a file or a primary may exceed
@@ -14,7 +13,7 @@ public record SystemLimit(MemoryBudget budget) {
 
     /** Whether so many further bytes would exceed it, even after a garbage collection. */
     public boolean isExceededBy(long bytes) {
-        return isGroupExceededBy(bytes) || (budget.ledger().isMeasured() && Machine.availableBytes() < bytes + MACHINE_MARGIN_BYTES);
+        return isGroupExceededBy(bytes) || budget.limit().machineAvailableBytes() < bytes + MACHINE_MARGIN_BYTES;
     }
 
     /** As {@link #isExceededBy}, for the cgroup alone. It usually reads only counters. */

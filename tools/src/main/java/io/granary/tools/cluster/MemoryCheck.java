@@ -213,10 +213,9 @@ public final class MemoryCheck {
     void requireDistance(Address target, InfoText info, long bytes) throws IOException {
         List<MemoryLimit> now = MemoryLimit.of(target, info);
         requireNone(evictions(now), NO_ROOM + CONTINUES);
-        MemoryLimit whole = now.getFirst();
-        if (whole.evicts() && bytes > whole.bytesUntilFull()) {
-            throw refusal(List.of(whole.lack(bytes, cluster)), NO_ROOM + CONTINUES);
-        }
+        // the keys may belong to any memory group
+        requireNone(now.stream().filter(limit -> limit.evicts() && bytes > limit.bytesUntilFull()).map(limit -> limit.lack(bytes, cluster))
+                .toList(), NO_ROOM + CONTINUES);
     }
 
     /** The failure of a command whose key a target has refused with this error. */

@@ -120,6 +120,18 @@ class FullTargetTest extends EmbeddedStories {
     }
 
     @Test
+    void anImportStopsBeforeSuchATargetEvictsKeysOfAMemoryGroup() throws IOException {
+        String any = startCache(1, "0");
+        tell(0, "CONFIG", "SET", "memory-group", SMALL_GROUP);
+        tell(0, "ACL", "SETUSER", "default", "-client|no-key-eviction");
+        try (EmbeddedCluster old = server("small:")) {
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "20").err())
+                    .contains("the limit of its memory group small is 1.00M");
+            assertThat(keys(cluster.node(0))).isPositive().isEqualTo(KEYS - keys(old.node(0)));
+        }
+    }
+
+    @Test
     void statusShowsTheHeadroomAndAdvisesTheLimitThatBinds() throws IOException {
         String any = startCache(1, "0");
         fill(cluster.node(0), "key:");
