@@ -77,6 +77,7 @@ class PackedValuesTest {
 
     @Test
     @Tag("soak")
+    @Tag("scale")
     void noPackedValueKillsALargeNode() throws IOException {
         runAll(1024);
     }
