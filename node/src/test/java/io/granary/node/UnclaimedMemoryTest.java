@@ -13,7 +13,6 @@ import io.granary.slots.memory.GatedArena;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
-import io.granary.slots.memory.OpenGate;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -84,7 +83,6 @@ class UnclaimedMemoryTest {
                 runOn(node, () -> allocator.accept(FITTING_BYTES));
                 assertThatThrownBy(() -> runOn(node, () -> allocator.accept(EXCESSIVE_BYTES)))
                         .hasCauseInstanceOf(MemoryExhaustedException.class);
-                runOn(node, OpenGate.around(() -> allocator.accept(EXCESSIVE_BYTES)));
             }
         }
     }

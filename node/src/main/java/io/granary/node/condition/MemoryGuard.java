@@ -410,11 +410,6 @@ public final class MemoryGuard implements AutoCloseable {
         return isCache() && bytes < lowerLimit() ? Grant.LATER : Grant.NEVER;
     }
 
-    /** Whether the dataset may grow by so many bytes now. */
-    public boolean hasRoomFor(long bytes) {
-        return request(bytes) == Grant.NOW;
-    }
-
     /** Whether this node is a cache above its limit that may not evict at the moment. */
     public boolean postponesEviction() {
         return !mayEvict() && isCache() && freeBelowBoth() < 0;

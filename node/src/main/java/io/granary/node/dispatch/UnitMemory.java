@@ -481,12 +481,12 @@ public final class UnitMemory extends AllocationGate {
         if (wrote() || running.changes() > 0) {
             return false;
         }
-        return interruptible || createsKey(running);
-    }
-
-    private boolean createsKey(NodeCall running) {
         Request request = running.request();
         Command<NodeCall> command = services.table().find(request);
+        if (interruptible) {
+            // a search first updates its index
+            return command != null && command.group() != Group.SEARCH;
+        }
         if (command == null || !command.is(CommandFlag.DENYOOM) || !command.hasOneKey() || demands.of(command) != null) {
             return false;
         }
@@ -496,7 +496,14 @@ public final class UnitMemory extends AllocationGate {
 
     /** The last check, for memory that no forecast or claim has covered. */
     private boolean exceedsLimit(long bytes) {
-        if (budget.request(MemoryConsumer.UNCLAIMED, bytes - (wrote() ? budget.limit().programBytes() : 0)) == Grant.NOW) {
+        boolean begun = wrote() || running().changes() > 0;
+        long neededBytes = bytes - (begun ? budget.limit().programBytes() : 0);
+        if (budget.roomBytes(MemoryConsumer.UNCLAIMED) < neededBytes) {
+            cleanup.releasePages();
+        }
+        // garbage must not end a unit halfway
+        if ((begun && budget.tryReclaim(MemoryConsumer.UNCLAIMED, neededBytes))
+                || budget.request(MemoryConsumer.UNCLAIMED, neededBytes) == Grant.NOW) {
             return false;
         }
         noteLack(bytes);

@@ -2,6 +2,7 @@ package io.granary.node.fault;
 
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.system.Uncaught;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.OpenGate;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.BlockingQueue;
@@ -47,7 +48,10 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
 
     /** Threads that change or store data or the role. A fault may leave such a change half made, so it ends the node. */
     public NodeThreads vital() {
-        return new NodeThreads(faults, task -> scope.apply(OpenGate.around(task)), true, priority);
+        return new NodeThreads(faults, task -> scope.apply(() -> {
+            AllocationGate.install(OpenGate.INSTANCE);
+            task.run();
+        }), true, priority);
     }
 
     /** Threads with a priority. It does not apply to virtual threads and event loops. */

@@ -264,7 +264,7 @@ final class Import implements StreamSource {
                 return 0;
             }
             if (request.is(2, "KEYS")) {
-                expected.take(request, job.slots(), services.keyspace(), services.memory()::hasRoomFor);
+                expected.take(request, job.slots(), services.keyspace(), bytes -> services.memory().request(bytes) == Grant.NOW);
                 return 0;
             }
         } catch (MemoryExhaustedException _) {

@@ -7,18 +7,6 @@ public final class OpenGate extends AllocationGate {
 
     private OpenGate() {}
 
-    /** Returns a task that runs the given one behind this gate. */
-    public static Runnable around(Runnable task) {
-        return () -> {
-            AllocationGate previous = install(INSTANCE);
-            try {
-                task.run();
-            } finally {
-                install(previous);
-            }
-        };
-    }
-
     @Override
     protected boolean isActive() {
         return false;
