@@ -9,9 +9,12 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** An operator finds the slowest request and the largest tenant of the whole cluster. Node 0 owns the tag b, and node 1 the tag a. */
 @Tag("system")
@@ -71,5 +74,32 @@ class CheckReportsTest extends EmbeddedStories {
         assertThat(Run.texts(slowest, "usec").stream().map(Long::valueOf).toList().reversed()).isSorted();
         assertThat(Run.expecting(0, "check", cluster.node(0).address(), "--slow-commands").out())
                 .containsPattern(" ms .*Z +" + cluster.node(1).address() + " +127.0.0.1:\\d+ +DEBUG SLEEP 0.3");
+    }
+
+    @Test
+    void thePageSortsTheSlowCommandsAndOmitsItsOwn(@TempDir Path profile) throws IOException {
+        tell(1, "SET", "acme:{a}", "1");
+        tell(1, "DEBUG", "SLEEP", "0.3");
+        try (RunningDashboard dashboard = new RunningDashboard(cluster.node(0).address()); Browser browser = Browser.start(profile)) {
+            browser.open(dashboard.url());
+            browser.click("[data-view=keys]");
+            browser.click("#measure-sizes");
+            browser.await("#sizes", "acme:{a}");
+            browser.click("[data-view=commands]");
+            tell(1, "ECHO", "after the measurement");
+            browser.await("#slow", "ECHO after the measurement");
+            assertThat(shownCommands(browser)).noneMatch(command -> command.matches("(SCAN|MEMORY USAGE|TYPE|SLOWLOG) .*"));
+
+            browser.click("#slow-order [value=usec]");
+
+            browser.await("#slow", "DEBUG SLEEP 0.3");
+            List<String> commands = shownCommands(browser);
+            assertThat(commands.indexOf("DEBUG SLEEP 0.3")).isLessThan(commands.indexOf("ECHO after the measurement"));
+        }
+    }
+
+    private static List<String> shownCommands(Browser browser) {
+        return browser.run("return [...document.querySelectorAll('#slow td.text')].map(cell => cell.textContent).join('\\n')")
+                .toString().lines().toList();
     }
 }
