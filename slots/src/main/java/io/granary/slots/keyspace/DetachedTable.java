@@ -97,6 +97,11 @@ public final class DetachedTable {
         return number;
     }
 
+    /** Whether no later flush has removed keys from the store, even if these have come back since. */
+    public boolean isOfLatestFlush() {
+        return store().latestKeptTable == number;
+    }
+
     /** Has the table freed, although its time is not over. */
     void release() {
         flushedMs = NOT_KEPT;

@@ -30,6 +30,8 @@ public final class SlotStore extends WritableRecords {
     public static final long NONE = 0;
 
     private final NotedKeys notes = new NotedKeys(this);
+    /** The {@link DetachedTable#number} of the latest flush whose keys were kept. */
+    volatile long latestKeptTable;
     /** False while {@link #notes} has always been empty. Most stores have no notes and no clients, and each object is a cache miss. */
     boolean hasHadNotes;
     private @Nullable ClientsOfKeys clients;
@@ -158,7 +160,8 @@ public final class SlotStore extends WritableRecords {
         }
         detached.own(notes.detach());
         if (nowMs != DetachedTable.NOT_KEPT) {
-            detached.keep(this, nowMs, database.reclaimer.flushed().nextNumber());
+            latestKeptTable = database.reclaimer.flushed().nextNumber();
+            detached.keep(this, nowMs, latestKeptTable);
         }
         if (reader == null) {
             later.add(detached);

@@ -130,6 +130,9 @@ final class UndoCommand implements Callable<Integer> {
             Survey targets = primaries.isEmpty() ? Survey.withServers(seeds.addresses(), options.access()) : survey;
             MemoryCheck memory = MemoryCheck.of(targets, targets.primaries(), options.access(), "Raise the limits");
             requireRoom(memory, targets, spare, links);
+            if (!copies.prefix().isEmpty()) {
+                requireThatValuesAreKept(Stream.concat(before.stream(), spare.stream()).toList(), links);
+            }
             Map<Address, Status> done = new LinkedHashMap<>();
             List<Object> mode = replace ? List.of("REPLACE") : List.of();
             before.forEach(each -> done.put(each.node(), begin(each, links, false, mode)));
@@ -137,7 +140,10 @@ final class UndoCommand implements Callable<Integer> {
             // the present owners have written the latest keys, so older ones from elsewhere cannot take their places
             List<Status> moved = done.values().stream().filter(each -> each.inMovedSlots() > 0 && each.problem().isEmpty()).toList();
             for (Status each : Stream.concat(moved.stream(), spare.stream()).toList()) {
-                Status sent = end(begin(each, links, true, mode), links);
+                // they replace keys only when an earlier run has named them
+                boolean named = before.stream().filter(status -> status.node().equals(each.node()))
+                        .allMatch(status -> status.newer().kept() > 0);
+                Status sent = end(begin(each, links, true, named ? mode : List.of()), links);
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);
@@ -145,6 +151,15 @@ final class UndoCommand implements Callable<Integer> {
                 copyKept(done, targets, links);
             }
             return tell(List.copyOf(done.values()), targets, MemoryOption.hasKeptAll(memory, options.screen()));
+        }
+    }
+
+    private static void requireThatValuesAreKept(List<Status> statuses, Links links) throws IOException {
+        for (Status status : statuses) {
+            if (status.deleted() > 0 && !Replies.map(links.call(status.node(), "UNDO", "STATUS")).containsKey("conflict_keys")) {
+                throw new IOException(status.node() + " runs a release before 0.8.0, which discards the flushed values of keys that exist "
+                        + "again, and so cannot restore them under a prefix. Nothing has changed");
+            }
         }
     }
 

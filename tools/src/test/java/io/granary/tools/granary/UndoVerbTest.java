@@ -81,6 +81,24 @@ class UndoVerbTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
+    /** The present owner may just have restored a later flush. */
+    @Simulated
+    void keysOfMovedSlotsReplaceOthersOnlyAfterTheyWereNamed() throws IOException {
+        cluster = EmbeddedCluster.start(2);
+        any = cluster.node(0).address();
+        atOwner("SET", "b", "first");
+        Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
+        Run.expecting(0, "reshard", any, "--to", id(1), "--ranges", "3300", "--yes");
+        tell(1, "SET", "b", "second");
+        Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
+
+        assertThat(Run.expecting(1, "undo", any, "--replace").err()).contains("such as \"b\"");
+        assertThat(tell(1, "GET", "b")).isEqualTo("second");
+
+        Run.expecting(0, "undo", any, "--replace");
+        assertThat(tell(1, "GET", "b")).isEqualTo("first");
+    }
+
     /** The copies belong to other slots, and so to all three primaries. */
     @Simulated
     void theValuesOfKeysThatExistAgainSurviveAFailoverAndComeBackUnderAPrefix() throws IOException {

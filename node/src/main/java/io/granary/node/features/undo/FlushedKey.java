@@ -110,13 +110,14 @@ record FlushedKey(DetachedTable table, long address, MemorySegment name, boolean
         return store().find(store().memory(), store().keyOffset(address), store().keyLength(address));
     }
 
-    /** Whether the key that exists again has the same value and attributes, so that nothing is lost. The lock of its slot is held. */
+    /** Whether the key that exists again has the same value and attributes, and lives as long. The lock of its slot is held. */
     boolean equalsSuccessor(MemorySegment payload, Arena arena) {
         SlotStore store = store();
         long other = successor();
         return other != SlotStore.NONE && store.type(other) == store.type(address) && store.isLarge(other) == store.isLarge(address)
                 && store.notes().isBlessed(other) == table.notes().isBlessed(address)
                 && store.notes().limitNumber(other) == table.notes().limitNumber(address)
+                && (store.expiry(other) < 0 || (store.expiry(address) >= 0 && store.expiry(other) >= store.expiry(address)))
                 && !needsParts(store, other) && !isDamaged(store, other)
                 && ValuePayload.of(store, other, false, arena).mismatch(payload) < 0;
     }

@@ -33,12 +33,9 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -60,7 +57,8 @@ final class KeyReturn {
     private static final int SNAPSHOT_TRIES = 6000;
 
     private static final String WOULD_EVICT =
-            "the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group";
+            "the memory is full, and other keys would be evicted. Raise the limit that memory_headroom_limit in INFO names, or that of the "
+                    + "memory group";
     private static final String OTHER_DATA = "the node has other data now";
     private static final int NAMED_CONFLICTS_MAX = 10;
     /** Where RESTORE has its payload. */
@@ -91,8 +89,6 @@ final class KeyReturn {
     private final Clock clock;
     private final Faults faults;
     private final long begunMs;
-    /** The stores of which a table was taken. */
-    private final Set<SlotStore> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private final List<String> namedConflicts = new CopyOnWriteArrayList<>();
     /** Whether the keys of the present table overwrite those that exist. */
     private boolean replacing;
@@ -225,7 +221,7 @@ final class KeyReturn {
 
     /** Only the latest flush of a store replaces keys. An earlier one would overwrite what has just come back. */
     private void bringBack(DetachedTable table, BackgroundCommands commands, MovedKeys moved) {
-        replacing = options.replace() && visited.add(table.store());
+        replacing = options.replace() && table.isOfLatestFlush();
         for (Pass pass : Pass.values()) {
             table.rewind();
             if ((pass == Pass.COPYING && options.prefix() == null) || !walk(table, pass, commands, moved)) {

@@ -377,13 +377,24 @@ class FlushUndoTest {
     }
 
     @Test
-    void eachReplacementGoesOneFlushBack() {
+    void onlyTheLatestFlushReplacesKeys() {
         try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
             run(client, "SET a 1", "FLUSHALL", "SET a 2", "FLUSHALL", "SET a 3");
-            for (String expected : List.of("2", "1")) {
+            for (int i = 0; i < 2; i++) {
                 undo(client, "REPLACE");
-                assertThat(client.ask("GET", "a").text()).isEqualTo(expected);
+                assertThat(client.ask("GET", "a").text()).isEqualTo("2");
             }
+            undo(client, "PREFIX", "old:");
+            assertThat(client.ask("GET", "old:a").text()).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void anEqualValueThatExpiresEarlierIsAConflict() {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
+            run(client, "SET a 1", "SET b 1 EX 1000", "FLUSHALL", "SET a 1 EX 1000", "SET b 1 EX 2000");
+            undo(client);
+            assertThat(status(client).get("conflict_keys").text()).isEqualTo("\"a\"");
         }
     }
 
