@@ -2,6 +2,7 @@ package io.granary.tools.importing;
 
 import io.granary.modules.timeseries.storage.Links;
 import io.granary.modules.timeseries.storage.Rule;
+import io.granary.node.config.Latin1;
 import io.granary.persistence.rdb.CrossSlotRules;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.ValueType;
@@ -11,6 +12,7 @@ import io.granary.tools.loader.LoadedKey;
 import io.granary.tools.loader.SeriesLinks;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -55,10 +57,15 @@ final class GroupFinder {
      * @param clockMs as for {@link Source#watch}
      */
     Groups watch(List<String> names, LongSupplier clockMs) throws IOException {
+        // Redis counts TS.INFO as a change of the series, so no key may get this command once it is watched
+        List<String> series = readsRules ? series(names) : List.of();
+        Map<String, Links> links = SeriesLinks.read(source::callAndWatch, series);
+        Set<String> watched = Set.copyOf(series);
+        List<String> feeders = links.values().stream().flatMap(each -> Stream.ofNullable(each.source()))
+                .filter(name -> !watched.contains(name)).distinct().toList();
+        Map<String, Links> sources = new HashMap<>(links);
+        sources.putAll(SeriesLinks.read(source.connection()::callAll, feeders));
         List<LoadedKey> keys = source.watch(names, clockMs);
-        Map<String, Links> links = readsRules ? SeriesLinks.read(source.connection()::callAll, series(keys)) : Map.of();
-        List<String> feeders = links.values().stream().flatMap(each -> Stream.ofNullable(each.source())).distinct().toList();
-        Map<String, Links> sources = SeriesLinks.read(source.connection()::callAll, feeders);
         List<String> further = links.values().stream().flatMap(each -> rulesWithinSlot(each).stream()).map(Rule::destination).toList();
         Iterator<LoadedKey> destinations = source.watch(further, clockMs).iterator();
 
@@ -82,12 +89,12 @@ final class GroupFinder {
         return found;
     }
 
-    private List<String> series(List<LoadedKey> keys) throws IOException {
-        List<Frame> types = source.connection().callAll(keys.stream().map(key -> new Object[] {"TYPE", key.name()}).toList());
+    private List<String> series(List<String> keys) throws IOException {
+        List<Frame> types = source.connection().callAll(keys.stream().map(key -> new Object[] {"TYPE", Latin1.bytes(key)}).toList());
         List<String> series = new ArrayList<>();
         for (int i = 0; i < keys.size(); i++) {
             if (ErrorReply.check(types.get(i)).text().equals(ValueType.TIME_SERIES.text())) {
-                series.add(keys.get(i).text());
+                series.add(keys.get(i));
             }
         }
         return series;

@@ -146,6 +146,25 @@ final class Source implements AutoCloseable {
         return keys;
     }
 
+    /** Runs commands whose first argument is a key, and watches each key directly after its command. */
+    List<Frame> callAndWatch(List<Object[]> commands) throws IOException {
+        if (unfinished == null) {
+            return connection.callAll(commands);
+        }
+        List<Object[]> pairs = new ArrayList<>();
+        for (Object[] command : commands) {
+            pairs.add(command);
+            pairs.add(new Object[] {"WATCH", command[1]});
+        }
+        List<Frame> all = connection.callAll(pairs);
+        List<Frame> replies = new ArrayList<>();
+        for (int i = 0; i < all.size(); i += 2) {
+            replies.add(all.get(i));
+            ErrorReply.check(all.get(i + 1));
+        }
+        return replies;
+    }
+
     /** Deletes keys that have arrived, unless one of those that are watched has changed. Returns whether it has deleted them. */
     boolean remove(List<byte[]> keys) throws IOException {
         if (unfinished == null) {

@@ -5,7 +5,7 @@
  * any database. A batch of keys takes these steps:
  *
  * <pre>
- * server     WATCH keys, PTTL, TS.INFO, DUMP --+                                   +-- MULTI, UNLINK keys, EXEC
+ * server     TS.INFO, WATCH keys, PTTL, DUMP --+                                   +-- MULTI, UNLINK keys, EXEC
  * owner                                        +-- RESTORE, BLESS, LIMIT, TS.INFO--+
  * </pre>
  *
