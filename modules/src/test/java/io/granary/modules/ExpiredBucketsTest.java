@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The aggregate of a compaction bucket keeps the samples that have expired at the source, also on a replica. */
 class ExpiredBucketsTest {
@@ -161,6 +162,7 @@ class ExpiredBucketsTest {
         List.of("TS.ALTER raw RETENTION 0", "TS.ADD raw 149 1 ON_DUPLICATE SUM").forEach(server::prepare);
         assertThat(aggregate(server)).isEqualTo("51");
         assertThat(server.ask("TS.DEL raw 145 145").text()).contains("beyond the series retention");
+        assertThat(server.ask("TS.DEL raw 139 139").text()).contains("beyond the series retention");
         assertThatReplicaIsEqual();
     }
 
@@ -171,6 +173,18 @@ class ExpiredBucketsTest {
         List.of("TS.CREATE raw:rule", "TS.CREATERULE raw raw:rule AGGREGATION sum 100", "TS.ADD raw 120 1", "TS.ADD raw 115 1")
                 .forEach(server::prepare);
         assertThat(aggregate(server)).isEqualTo("12");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sum", "avg", "var.p"})
+    void aSampleThatIsOlderThanItsRuleIsNotSubtracted(String aggregator) {
+        server.prepare("TS.CREATE raw RETENTION 10 DUPLICATE_POLICY LAST");
+        IntStream.rangeClosed(100, 110).forEach(timestamp -> server.prepare("TS.ADD raw " + timestamp + " 100"));
+        List.of("TS.CREATE raw:rule", "TS.CREATERULE raw raw:rule AGGREGATION " + aggregator + " 100", "TS.ADD raw 111 1")
+                .forEach(server::prepare);
+        assertThat(server.ask("TS.ADD raw 105 0").text()).contains(REFUSAL);
+        assertThat(server.ask("TS.ADD raw 111 2").text()).isEqualTo("111");
+        assertThat(aggregate(server)).isEqualTo(aggregator.equals("var.p") ? "0" : "2");
     }
 
     @Test

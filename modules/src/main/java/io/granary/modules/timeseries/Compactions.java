@@ -259,15 +259,17 @@ final class Compactions {
 
     /** Whether a deletion would recompute an aggregate that includes expired samples. */
     boolean wouldFalsify(long from, long to) {
-        SampleCursor kept = new SampleCursor(source, 0, from - 1, true);
-        if (links.rules().isEmpty() || from > to || !kept.next()) {
+        if (links.rules().isEmpty() || from > to || from == 0) {
             return false;
         }
-        // the bucket of the previous sample loses samples, or is opened again
-        long previous = kept.timestamp();
+        // The bucket of the previous sample loses samples, or is opened again. That sample may have expired.
+        SampleCursor kept = new SampleCursor(source, 0, from - 1, true);
+        boolean isKept = kept.next();
+        long previous = isKept ? kept.timestamp() : from - 1;
         for (Rule rule : links.rules()) {
             SeriesEditor destination = destinationOf(rule);
-            boolean recomputed = to >= source.lastTimestamp() || rule.buckets().contains(rule.buckets().startOf(previous), from);
+            boolean recomputed = (isKept && to >= source.lastTimestamp())
+                    || rule.buckets().contains(rule.buckets().startOf(previous), from);
             if (destination != null && recomputed && new StoredAggregate(rule, source, destination, previous).includesExpired()) {
                 return true;
             }

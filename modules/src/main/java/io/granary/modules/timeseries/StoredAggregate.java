@@ -136,9 +136,27 @@ final class StoredAggregate {
                     state.add(timestamp, added.value());
                     return true;
                 }
-                return state.replace(old.value(), added.value()) || (findsExtremes() && hasEqual(old));
+                if (findsExtremes()) {
+                    return state.replace(old.value(), added.value()) || hasEqual(old);
+                }
+                return !mayLack(state, old) && state.replace(old.value(), added.value());
             }
         }
+    }
+
+    /** Whether later samples alone give the state, so that the rule may be newer than this sample. It must not be subtracted then. */
+    private boolean mayLack(Accumulator state, Sample sample) {
+        if (!aggregator.accepts(sample.value()) || (aggregator == Aggregator.SUM && sample.value() == 0) || sample.timestamp() == last) {
+            return false;
+        }
+        Accumulator later = new Accumulator(aggregator, true);
+        for (SampleCursor samples = new SampleCursor(source, sample.timestamp() + 1, last, true); samples.next(); ) {
+            later.add(samples.timestamp(), samples.value());
+            if (later.hasSamples() && later.hasSameTerms(state)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private @Nullable Sample numberBefore(long timestamp) {

@@ -40,6 +40,9 @@ public final class Accumulator {
     /** A term is not subtracted from a sum if its rounding error exceeds this fraction of the remainder. */
     private static final double CANCELLATION_MAX = 1e-6;
 
+    /** Sums that differ by less than this fraction may have the same terms. */
+    private static final double REORDERING_MAX = 1e-10;
+
     private final Aggregator aggregator;
     private final boolean reverse;
     private final long[] state;
@@ -193,6 +196,15 @@ public final class Accumulator {
             case AVG -> state[OVERFLOWED] == 0 && replaceTerm(RESULT, old, value);
             case STD_P, STD_S, VAR_P, VAR_S -> replaceTerm(RESULT, old, value) && replaceTerm(SQUARES, old * old, value * value);
             case FIRST, LAST, TWA -> false;
+        };
+    }
+
+    /** For the aggregators that sum or count: whether both states have the same sum and count, whatever the order of their samples. */
+    public boolean hasSameTerms(Accumulator other) {
+        return switch (aggregator) {
+            case AVG -> get(DIVISOR) == other.get(DIVISOR);
+            case STD_P, STD_S, VAR_P, VAR_S -> state[COUNT] == other.state[COUNT];
+            default -> Math.abs(get(RESULT) - other.get(RESULT)) <= REORDERING_MAX * Math.abs(get(RESULT));
         };
     }
 
