@@ -4,6 +4,7 @@ import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.GrowthWatch;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -27,9 +28,9 @@ import java.util.stream.Stream;
  */
 public final class ValueCheck {
 
-    /** The classes in the allocator's package that allocate nothing. The gate is on the stack of each thread of a node. */
-    private static final Set<String> NOT_ALLOCATING =
-            Set.of(Layouts.class.getName(), Reference.class.getName(), AllocationGate.class.getName(), OpenGate.class.getName());
+    /** The classes in the allocator's package that allocate nothing. Gates and watches are on the stack of their work. */
+    private static final Set<String> NOT_ALLOCATING = Set.of(Layouts.class.getName(), Reference.class.getName(),
+            AllocationGate.class.getName(), OpenGate.class.getName(), GrowthWatch.class.getName());
 
     private ValueCheck() {}
 
