@@ -187,7 +187,7 @@ final class ValueReader implements AutoCloseable {
         try {
             value = DumpPayload.readInParts(payload());
         } catch (RdbException unreadable) {
-            throw new IOException(Refusals.text(key.name(), unreadable.getMessage()), unreadable);
+            throw new IOException(Refusals.text(key.name(), unreadable.reason()), unreadable);
         }
         if (value.type() != ValueType.TIME_SERIES) {
             value.close();

@@ -101,9 +101,6 @@ public final class LoadedKey {
 
     /** The commands that give the key its attributes. */
     Map<SideState, Object[]> attributes() {
-        if (!blessed && limit == null) {
-            return Map.of();
-        }
         Map<SideState, Object[]> commands = new EnumMap<>(SideState.class);
         if (blessed) {
             commands.put(SideState.BLESS, new Object[] {"BLESS", "SET", name, "NO-EVICT"});

@@ -182,9 +182,9 @@ class ClusterSearchTest {
         same("FT.AGGREGATE books * GROUPBY 0 REDUCE QUANTILE 2 @price 2".split(" "));
         same("FT.AGGREGATE books * FILTER @price==17 LIMIT 0 5".split(" "));
         same("FT.AGGREGATE books * FILTER @price==17".split(" "));
-        String sample = "FT.AGGREGATE books * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @price %d";
         for (int wanted : new int[] {7, 1000}) {
-            assertThat(clients[0].ask(sample.formatted(wanted).split(" ")).items().getLast().items().getLast().items()).map(Frame::text)
+            String sample = "FT.AGGREGATE books * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @price " + wanted;
+            assertThat(clients[0].ask(sample.split(" ")).items().getLast().items().getLast().items()).map(Frame::text)
                     .hasSize(Math.min(wanted, KEYS)).doesNotHaveDuplicates();
         }
         // six entries surround the rows of a shard
