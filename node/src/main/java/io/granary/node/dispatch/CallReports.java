@@ -83,7 +83,10 @@ final class CallReports {
             long laterNanos = services.clock().nanos() - deferredAtNanos;
             long nanos = bodyNanos + laterNanos;
             count(caller, command.index(), nanos);
-            caller.user().usage().addTime(laterNanos);
+            // queries compute, while commands such as MIGRATE and SAVE wait for a peer or the disk
+            if (!command.is(CommandFlag.WRITE) && !command.is(CommandFlag.ADMIN)) {
+                caller.user().usage().addTime(laterNanos);
+            }
             if (error != null) {
                 statistics.failed(command.index());
                 statistics.error(error);
