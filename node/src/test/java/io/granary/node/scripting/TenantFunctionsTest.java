@@ -3,7 +3,6 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.base.Stopwatch;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.Tenant;
@@ -51,9 +50,9 @@ class TenantFunctionsTest {
         try (TestNode node = TestNode.start(); Connection client = node.connect(); Arena arena = Arena.ofConfined()) {
             byte[] endless = "#!lua name=shop\nwhile true do end".getBytes(StandardCharsets.US_ASCII);
             byte[] payload = FunctionsPayload.of(List.of(endless), false, arena).toArray(ValueLayout.JAVA_BYTE);
-            Stopwatch loading = Stopwatch.createStarted();
+            long begunNanos = System.nanoTime();
             assertThat(restore(client, new Frame.Bulk(payload), "APPEND").text()).contains("FUNCTION LOAD timeout");
-            assertThat(loading.elapsed()).isGreaterThan(Duration.ofSeconds(5));
+            assertThat(Duration.ofNanos(System.nanoTime() - begunNanos)).isGreaterThan(Duration.ofSeconds(5));
         }
     }
 
