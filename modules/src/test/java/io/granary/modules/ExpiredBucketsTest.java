@@ -179,12 +179,14 @@ class ExpiredBucketsTest {
     @ValueSource(strings = {"sum", "avg", "var.p"})
     void aSampleThatIsOlderThanItsRuleIsNotSubtracted(String aggregator) {
         server.prepare("TS.CREATE raw RETENTION 10 DUPLICATE_POLICY LAST");
-        IntStream.rangeClosed(100, 110).forEach(timestamp -> server.prepare("TS.ADD raw " + timestamp + " 100"));
+        IntStream.rangeClosed(50, 55).forEach(half -> server.prepare("TS.ADD raw " + (2 * half) + " 100"));
         List.of("TS.CREATE raw:rule", "TS.CREATERULE raw raw:rule AGGREGATION " + aggregator + " 100", "TS.ADD raw 111 1")
                 .forEach(server::prepare);
-        assertThat(server.ask("TS.ADD raw 105 0").text()).contains(REFUSAL);
+        assertThat(server.ask("TS.ADD raw 106 0").text()).contains(REFUSAL);
         assertThat(server.ask("TS.ADD raw 111 2").text()).isEqualTo("111");
         assertThat(aggregate(server)).isEqualTo(aggregator.equals("var.p") ? "0" : "2");
+        server.prepare("TS.ADD raw 103 5");
+        assertThat(server.ask("TS.ADD raw 110 0").text()).contains(REFUSAL);
     }
 
     @Test

@@ -144,19 +144,25 @@ final class StoredAggregate {
         }
     }
 
-    /** Whether later samples alone give the state, so that the rule may be newer than this sample. It must not be subtracted then. */
+    /**
+     * Whether the rule may be newer than a sample, which must not be subtracted then. Nothing records the age of a rule. But its state then
+     * equals that of later samples, or is too small for all samples of the bucket.
+     */
     private boolean mayLack(Accumulator state, Sample sample) {
-        if (!aggregator.accepts(sample.value()) || (aggregator == Aggregator.SUM && sample.value() == 0) || sample.timestamp() == last) {
+        boolean isTerm = aggregator.accepts(sample.value()) && (aggregator != Aggregator.SUM || sample.value() != 0);
+        if (!isTerm || sample.timestamp() == source.lastTimestamp()) {
             return false;
         }
-        Accumulator later = new Accumulator(aggregator, true);
-        for (SampleCursor samples = new SampleCursor(source, sample.timestamp() + 1, last, true); samples.next(); ) {
-            later.add(samples.timestamp(), samples.value());
-            if (later.hasSamples() && later.hasSameTerms(state)) {
+        Accumulator retained = new Accumulator(aggregator, true);
+        boolean cancels = false;
+        for (SampleCursor samples = new SampleCursor(source, first, last, true); samples.next(); ) {
+            retained.add(samples.timestamp(), samples.value());
+            cancels |= aggregator == Aggregator.SUM && samples.value() * sample.value() < 0;
+            if (samples.timestamp() > sample.timestamp() && retained.hasSamples() && retained.compareTerms(state) == 0) {
                 return true;
             }
         }
-        return false;
+        return !cancels && retained.compareTerms(state) > 0;
     }
 
     private @Nullable Sample numberBefore(long timestamp) {

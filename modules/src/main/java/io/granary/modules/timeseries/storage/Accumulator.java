@@ -199,12 +199,17 @@ public final class Accumulator {
         };
     }
 
-    /** For the aggregators that sum or count: whether both states have the same sum and count, whatever the order of their samples. */
-    public boolean hasSameTerms(Accumulator other) {
+    /** For the aggregators that sum or count: compares the numbers of samples in two states, or for SUM their magnitudes. */
+    public int compareTerms(Accumulator other) {
+        double difference = terms() - other.terms();
+        return Math.abs(difference) <= REORDERING_MAX * terms() ? 0 : (int) Math.signum(difference);
+    }
+
+    private double terms() {
         return switch (aggregator) {
-            case AVG -> get(DIVISOR) == other.get(DIVISOR);
-            case STD_P, STD_S, VAR_P, VAR_S -> state[COUNT] == other.state[COUNT];
-            default -> Math.abs(get(RESULT) - other.get(RESULT)) <= REORDERING_MAX * Math.abs(get(RESULT));
+            case AVG -> get(DIVISOR);
+            case STD_P, STD_S, VAR_P, VAR_S -> (double) state[COUNT];
+            default -> Math.abs(get(RESULT));
         };
     }
 
