@@ -139,11 +139,13 @@ final class UndoCommand implements Callable<Integer> {
             done.replaceAll((_, begun) -> end(begun, links));
             // the present owners have written the latest keys, so older ones from elsewhere cannot take their places
             List<Status> moved = done.values().stream().filter(each -> each.inMovedSlots() > 0 && each.problem().isEmpty()).toList();
+            List<Address> restoring = done.values().stream().filter(each -> each.restored() > 0).map(Status::node).toList();
             for (Status each : Stream.concat(moved.stream(), spare.stream()).toList()) {
-                // they replace keys only when an earlier run has named them
+                // they replace keys only when an earlier run has named them, and never those that an owner has just restored
                 boolean named = before.stream().filter(status -> status.node().equals(each.node()))
                         .allMatch(status -> status.newer().kept() > 0);
-                Status sent = end(begin(each, links, true, named ? mode : List.of()), links);
+                boolean replaces = named && restoring.stream().allMatch(each.node()::equals);
+                Status sent = end(begin(each, links, true, replaces ? mode : List.of()), links);
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);

@@ -84,6 +84,26 @@ class UndoVerbTest extends EmbeddedStories {
     /** The present owner may just have restored a later flush. */
     @Simulated
     void keysOfMovedSlotsReplaceOthersOnlyAfterTheyWereNamed() throws IOException {
+        flushAtTwoOwners();
+
+        assertThat(Run.expecting(1, "undo", any, "--replace").err()).contains("such as \"b\"");
+        assertThat(tell(1, "GET", "b")).isEqualTo("second");
+
+        Run.expecting(0, "undo", any, "--replace");
+        assertThat(tell(1, "GET", "b")).isEqualTo("first");
+    }
+
+    @Simulated
+    void aFormerOwnerDoesNotReplaceWhatThePresentOneHasJustRestored() throws IOException {
+        flushAtTwoOwners();
+        tell(1, "SET", "b", "third");
+        Run.expecting(1, "undo", any);
+
+        Run.expecting(1, "undo", any, "--replace");
+        assertThat(tell(1, "GET", "b")).isEqualTo("second");
+    }
+
+    private void flushAtTwoOwners() throws IOException {
         cluster = EmbeddedCluster.start(2);
         any = cluster.node(0).address();
         atOwner("SET", "b", "first");
@@ -91,12 +111,6 @@ class UndoVerbTest extends EmbeddedStories {
         Run.expecting(0, "reshard", any, "--to", id(1), "--ranges", "3300", "--yes");
         tell(1, "SET", "b", "second");
         Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
-
-        assertThat(Run.expecting(1, "undo", any, "--replace").err()).contains("such as \"b\"");
-        assertThat(tell(1, "GET", "b")).isEqualTo("second");
-
-        Run.expecting(0, "undo", any, "--replace");
-        assertThat(tell(1, "GET", "b")).isEqualTo("first");
     }
 
     /** The copies belong to other slots, and so to all three primaries. */
