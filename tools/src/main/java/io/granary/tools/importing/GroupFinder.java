@@ -66,6 +66,9 @@ final class GroupFinder {
         Map<String, Links> sources = new HashMap<>(links);
         sources.putAll(SeriesLinks.read(source.connection()::callAll, feeders));
         List<LoadedKey> keys = source.watch(names, clockMs);
+        if (readsRules && !watched.containsAll(series(names))) {
+            throw new IOException("a client has created a time series at the source during its move. Stop the clients, and repeat this");
+        }
         List<String> further = links.values().stream().flatMap(each -> rulesWithinSlot(each).stream()).map(Rule::destination).toList();
         Iterator<LoadedKey> destinations = source.watch(further, clockMs).iterator();
 
