@@ -46,8 +46,15 @@ public final class KeyMemoryScan {
     public static List<String> run(Survey survey, Access access, KeyMemory memory) {
         List<NodeReport> owners = survey.owners().stream()
                 .filter(owner -> owner.reachable() || !survey.covered().containsAll(owner.slots())).toList();
-        return Together.map(owners, owner -> owner.reachable() ? run(owner.address(), access, memory, () -> false)
+        return Together.map(owners, owner -> owner.reachable() ? run(owner, access, memory)
                 : List.of(owner.address() + ": " + owner.problem())).stream().flatMap(List::stream).toList();
+    }
+
+    /** Keys that move to a primary that was already scanned are missed. */
+    private static List<String> run(NodeReport owner, Access access, KeyMemory memory) {
+        List<String> problems = run(owner.address(), access, memory, () -> false);
+        return problems.isEmpty() && !NodeReport.of(owner.address(), access).slots().equals(owner.slots())
+                ? List.of(owner.address() + ": its slots have changed during the measurement") : problems;
     }
 
     private List<String> run() {

@@ -13,6 +13,9 @@ import java.io.StringWriter;
 /** Indents JSON for people, without any change of its numbers. */
 final class JsonText {
 
+    /** Deep nesting can multiply the length by a thousand. */
+    private static final int CHARACTERS_MAX = 8 << 20;
+
     private static final JsonFactory FACTORY = new JsonFactory();
     private static final DefaultIndenter LINES = new DefaultIndenter("  ", "\n");
     private static final DefaultPrettyPrinter STYLE = new DefaultPrettyPrinter(Separators.createDefaultInstance()
@@ -32,6 +35,9 @@ final class JsonText {
             }
             generator.copyCurrentEvent(parser);
             while (!parser.getParsingContext().inRoot()) {
+                if (out.getBuffer().length() > CHARACTERS_MAX) {
+                    return text;
+                }
                 if (parser.nextToken().isNumeric()) {
                     generator.writeNumber(parser.getText());
                 } else {

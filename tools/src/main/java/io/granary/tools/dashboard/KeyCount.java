@@ -2,7 +2,11 @@ package io.granary.tools.dashboard;
 
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StrayKeys;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +45,8 @@ final class KeyCount {
         }
     }
 
+    private static final int HANDOVER_SECONDS_MAX = 10;
+
     private final Access access;
     private final List<Deletion> deletions = new ArrayList<>();
     private Picture before = Picture.EMPTY;
@@ -55,7 +61,7 @@ final class KeyCount {
         deletions.removeIf(deletion -> deletion.isReflectedIn(before, now));
         // a migration key by key leaves no keys behind
         if (now.opened().isEmpty()) {
-            now.answering().stream().filter(NodePicture::isPrimary).forEach(this::watchDeletion);
+            now.nodes().stream().filter(node -> !node.slots().isEmpty()).forEach(this::watchDeletion);
         }
         before = now;
         if (!deletions.isEmpty()) {
@@ -70,9 +76,19 @@ final class KeyCount {
         SlotSet lost = before.topology().slotsOf(node.id()).minus(node.slots());
         if (!lost.isEmpty()) {
             deletions.add(new Deletion(node.id(), CompletableFuture.supplyAsync(() -> {
-                StrayKeys.awaitDeletion(node.address(), lost, access, _ -> { });
+                awaitDeletion(node.address(), lost);
                 return System.nanoTime();
             }, Thread::startVirtualThread)));
+        }
+    }
+
+    /** The picture may show the new owner before the source has heard of it. */
+    private void awaitDeletion(Address source, SlotSet lost) {
+        try {
+            Deadline.inSeconds(HANDOVER_SECONDS_MAX).await(() -> !NodeReport.of(source, access).slots().intersects(lost));
+            StrayKeys.awaitDeletion(source, lost, access, _ -> { });
+        } catch (IOException _) {
+            // only an interruption ends the wait in this way
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.tools.dashboard;
 
+import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -19,6 +20,9 @@ import java.util.List;
  */
 public record SlowCommands(List<Entry> entries, List<String> problems) {
 
+    /** Of one node. An entry takes up to 5 KB of the heap. */
+    private static final int ENTRIES_MAX = 5000;
+
     /** A {@link SlowCall} with its node. */
     public record Entry(String node, long id, long atSeconds, long usec, String command, String client) {
 
@@ -27,15 +31,18 @@ public record SlowCommands(List<Entry> entries, List<String> problems) {
         }
     }
 
-    /** Reads the whole log of each node once. */
+    /** Reads the log of each node once. */
     public static SlowCommands read(Survey survey, Access access) {
         List<Entry> entries = new ArrayList<>();
         List<String> problems = new ArrayList<>();
         survey.unreachable().forEach(node -> problems.add(node.address() + ": " + node.problem()));
         for (NodeReport node : survey.answering()) {
             try (Connection connection = Connection.open(node.address(), access)) {
-                SlowCall.parse(connection.call("SLOWLOG", "GET", Integer.MAX_VALUE))
-                        .forEach(call -> entries.add(Entry.of(node.address(), call)));
+                Frame log = connection.call("SLOWLOG", "GET", ENTRIES_MAX + 1);
+                SlowCall.parse(log).forEach(call -> entries.add(Entry.of(node.address(), call)));
+                if (log.items().size() > ENTRIES_MAX) {
+                    problems.add(node.address() + ": only the latest " + ENTRIES_MAX + " entries were read");
+                }
             } catch (IOException failure) {
                 problems.add(node.address() + ": " + Reason.of(failure));
             }

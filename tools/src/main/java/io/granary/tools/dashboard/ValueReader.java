@@ -186,6 +186,10 @@ final class ValueReader {
 
     private Part stream() throws IOException {
         long length = number(connection.call("XLEN", key));
+        // unlike one long string, the many fields of an entry cannot be truncated while they are read
+        if (length > 0 && memory / length > ANSWER_BYTES) {
+            return Part.nothing(length, "There is no preview, because the average entry takes more than " + (ANSWER_BYTES >> 20) + " MB.");
+        }
         long count = count(length);
         List<List<String>> rows = new ArrayList<>();
         for (Frame entry : connection.call("XRANGE", key, after.isEmpty() ? "-" : "(" + after, "+", "COUNT", count).items()) {

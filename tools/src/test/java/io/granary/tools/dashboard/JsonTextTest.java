@@ -21,6 +21,12 @@ class JsonTextTest {
                 }""");
     }
 
+    @Test
+    void aDocumentThatWouldGrowTooMuchStaysAsItIs() {
+        String deep = "[".repeat(900) + "1,".repeat(30_000) + "1" + "]".repeat(900);
+        assertThat(JsonText.indented(deep)).hasSameSizeAs(deep);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "plain", "{not json}", "[1,2", "{} {", "[1] [", "12", "\"text\""})
     void otherTextStaysAsItIs(String text) {

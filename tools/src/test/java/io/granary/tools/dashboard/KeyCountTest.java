@@ -50,6 +50,18 @@ class KeyCountTest {
     }
 
     @Test
+    void aSourceThatMissesThePictureOfTheHandoverIsWatched() {
+        Contact answers = new Contact.Answered();
+        count.in(picture(12_000, 900, 100, answers));
+        Topology moved = picture(8000, 900, 500, answers).topology();
+        Picture withoutSource =
+                new Picture(0, moved, List.of(node(SOURCE, moved, 900, new Contact.Down("timeout")), node(TARGET, moved, 500, answers)));
+        count.in(withoutSource);
+
+        assertThat(count.in(picture(8000, 900, 500, answers))).isEqualTo(new Count(1000, Accuracy.APPROXIMATE));
+    }
+
+    @Test
     void withoutAShardTheCountIsALowerBound() {
         assertThat(count.in(picture(8000, 900, 100, new Contact.Down("refused")))).isEqualTo(new Count(900, Accuracy.LOWER_BOUND));
     }

@@ -32,6 +32,7 @@ function confirm(plan) {
   attempt('Checking the plan…', () => order('run', {plan}), () => dialog.close());
   // The second click of a double click must not hide a refusal.
   find('dialog-close').disabled = true;
+  find('dialog-body').inert = true;
 }
 
 async function attempt(note, request, done) {
@@ -47,12 +48,16 @@ async function attempt(note, request, done) {
 function show(content, button) {
   result.replaceChildren(...content);
   find('dialog-close').disabled = false;
+  find('dialog-body').inert = false;
   say(find('dialog-close'), button?.id === 'confirm' ? 'Cancel' : 'Close');
   find('dialog-action').replaceChildren(...button ? [button] : []);
   return ++version;
 }
 
 find('dialog-close').addEventListener('click', () => dialog.close());
+dialog.addEventListener('cancel', event => {
+  if (find('dialog-close').disabled) event.preventDefault();
+});
 dialog.querySelector('form').addEventListener('submit', event => {
   event.preventDefault();
   makePlan();

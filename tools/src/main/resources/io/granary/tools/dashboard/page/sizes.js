@@ -34,7 +34,7 @@ function state({running, stopped, measured, expected, problems, startedMs}) {
 /** A click searches for the keys of the prefix. */
 function prefixLink({text, depth}) {
   if (!text) return make('span', {class: 'note'}, 'no prefix');
-  const element = link({match: `${text.replace(/[*?[\]]/g, '\\$&')}*`, type: null}, text);
+  const element = link({view: 'keys', match: `${text.replace(/[*?[\]]/g, '\\$&')}*`, type: null}, text);
   element.style.marginLeft = `${2 * depth}ch`;
   return element;
 }
