@@ -27,7 +27,7 @@ class InfoTest {
             "atomicvar_api", "gcc_version", "process_supervised", "run_id", "executable", "config_file", "granary_version",
             "availability_zone", "maxmemory_policy", "mem_allocator", "rdb_last_bgsave_status", "aof_last_bgrewrite_status",
             "aof_last_write_status", "module", "role", "master_failover_state", "master_replid", "master_replid2", "jvm_version",
-            "granary_commit", "rehearsing", "slots_undecided");
+            "granary_commit", "rehearsing", "slots_undecided", "memory_headroom_limit");
 
     @RegisterExtension
     private static final SharedServer<TestNode> NODE = SharedServer.node();
