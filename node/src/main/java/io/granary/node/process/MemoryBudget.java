@@ -223,7 +223,7 @@ public final class MemoryBudget {
         long used = most == Long.MAX_VALUE ? 0 : ledger.usedBytes();
         long free = most - used;
         knownFreeBytes = free;
-        MemoryPressure now = free >= limit.freeBytesFor(MemoryConsumer.SPARE) ? MemoryPressure.NONE
+        MemoryPressure now = used <= calmBytes() ? MemoryPressure.NONE
                 : free >= limit.freeBytesFor(MemoryConsumer.REQUEST) ? MemoryPressure.LOW
                 : free >= limit.freeBytesFor(MemoryConsumer.DATA) ? MemoryPressure.SHORT : MemoryPressure.FULL;
         if (now != pressure) {
@@ -231,6 +231,11 @@ public final class MemoryBudget {
             pressure = now;
         }
         return free;
+    }
+
+    /** What the node can use without pressure. */
+    private long calmBytes() {
+        return limit.bytesOrMax() - limit.freeBytesFor(MemoryConsumer.SPARE);
     }
 
     /** The cause is the largest kind of buffers. Those with a spool may take a step, which they need although the disk keeps up. */
