@@ -52,9 +52,23 @@ public final class Epochs {
         if (!mayBump()) {
             return false;
         }
+        takeNext();
+        return true;
+    }
+
+    /**
+     * As {@link #bump}, but also if this replica already has the greatest epoch. The other nodes know it as a replica in that epoch, so a
+     * primary that cannot reach it would ignore each UPDATE about its promotion, and keep the slots.
+     */
+    void bumpForTakeover() {
+        if (!state.handOver.epochPinned) {
+            takeNext();
+        }
+    }
+
+    private void takeNext() {
         state.takeConfigEpoch(greatest() + 1);
         state.notice("New configEpoch set to " + state.myself.configEpoch());
-        return true;
     }
 
     boolean mayBump() {

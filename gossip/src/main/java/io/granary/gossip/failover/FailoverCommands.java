@@ -76,7 +76,7 @@ public final class FailoverCommands {
             case TAKEOVER -> {
                 state.notice("Taking over the master (user request).");
                 warnOfLoss(kind, primary);
-                epochs.bump();
+                epochs.bumpForTakeover();
                 state.failover.forced = true;
                 state.failover.tookOver = true;
                 role.replace(primary, primary.slots());
