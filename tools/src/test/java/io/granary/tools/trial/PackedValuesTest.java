@@ -113,7 +113,7 @@ class PackedValuesTest {
             }
             try (LimitedNode node = new LimitedNode(directory, limitBytes, STANDALONE, NO_AOF, "repl-compression=zstd")) {
                 node.start(false);
-                requireRefusals(value, node, source, client, restores);
+                requireRefusals(node, source, client, restores);
             }
             if (!restores.isEmpty()) {
                 requireRefusedReplay(limitBytes, restores);
@@ -138,7 +138,7 @@ class PackedValuesTest {
         return restore;
     }
 
-    private static void requireRefusals(Value value, LimitedNode node, TestNode primary, Connection ofPrimary, List<List<byte[]>> restores)
+    private static void requireRefusals(LimitedNode node, TestNode primary, Connection ofPrimary, List<List<byte[]>> restores)
             throws IOException {
         LimitedNode.Peak peak = node.new Peak();
         assertThat(node.client().ask(restoreOfLibraries()).text()).startsWith("OOM the code of all libraries");
@@ -154,10 +154,7 @@ class PackedValuesTest {
         if (!restores.isEmpty()) {
             node.awaitUntil(() -> node.ask("INFO replication").text().contains("master_link_status:up"));
             restores.forEach(restore -> assertThat(ofPrimary.ask(restore).text()).isEqualTo("OK"));
-            // the payload of an array is too new for some replicas, so the primary sends the unpacked value instead
-            if (value != Value.ARRAY) {
-                node.awaitUntil(() -> node.log().contains("there is no memory for what 'RESTORE' stores"));
-            }
+            node.awaitUntil(() -> node.log().contains("there is no memory for what 'RESTORE' stores"));
         }
         // a replica that has failed to apply a write requests a full sync
         node.awaitUntil(() -> node.log().contains("not fit"));
