@@ -22,7 +22,7 @@ public enum MemoryConsumer {
     DATA(2, Reaction.WAIT),
     /** Work that has to finish, above all a script or transaction after its first write. */
     ATOMIC(1, Reaction.FAIL),
-    /** What nobody has claimed: further connections, and large allocations that only the allocator sees. */
+    /** Memory without a claim: further connections, and large allocations that only the allocator sees. */
     UNCLAIMED(0, Reaction.FAIL);
 
     /** What a consumer does if its memory is not free. */

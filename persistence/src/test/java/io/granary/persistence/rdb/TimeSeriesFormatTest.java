@@ -87,7 +87,7 @@ class TimeSeriesFormatTest {
         }
     }
 
-    /** The destination of a rule, in which somebody had backfilled buckets before RedisTimeSeries 1.6 appended to it. */
+    /** The destination of a rule, in which a client had backfilled buckets before RedisTimeSeries 1.6 appended to it. */
     @Test
     void repeatedAndEarlierTimestampsAndAnyChunkSizeOfAnOldSeriesAreRead() throws RdbException {
         long[] timestamps = {10, 20, 20, 40, 30, 40, 50};

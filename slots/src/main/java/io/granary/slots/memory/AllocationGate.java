@@ -13,7 +13,7 @@ public abstract class AllocationGate {
     /** A smaller allocation does not ask. */
     public static final long LARGE_BYTES = 1 << 20;
 
-    /** The reserve covers a smaller allocation that nobody has claimed. */
+    /** The reserve covers a smaller allocation without a claim. */
     static final long UNCLAIMED_BYTES = 8 << 20;
 
     private static final ScopedValue<Holder> OF_THREAD = ScopedValue.newInstance();

@@ -96,7 +96,7 @@ public final class TargetNodes implements AutoCloseable {
         }
     }
 
-    /** An error that names its node, so that nobody takes it for an error of the source. */
+    /** An error that names its node, so that the operator does not blame the source. */
     public static IOException failure(Address node, ErrorReply refused) {
         return new IOException("node " + node + ": " + refused.getMessage(), refused);
     }
