@@ -1,9 +1,11 @@
 package io.granary.testing;
 
 import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
+import static io.granary.testing.EchoProgram.IN_BULLMQ;
 import static io.granary.testing.EchoProgram.IN_CELERY;
 import static io.granary.testing.EchoProgram.IN_GO;
 import static io.granary.testing.EchoProgram.IN_JAVASCRIPT;
+import static io.granary.testing.EchoProgram.IN_NODE_REDIS;
 import static io.granary.testing.EchoProgram.IN_PYTHON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -95,6 +97,8 @@ class ClientsPageTest {
             start("node" + mode, ".js", lines -> lines + IN_JAVASCRIPT, Programs.find("node").toString());
             start("go" + mode, ".go", IN_GO::formatted, Programs.installed("go/bin/go").toString(), "run");
         }
+        start("node-redis", ".js", lines -> lines + IN_NODE_REDIS, Programs.find("node").toString());
+        start("bullmq", ".js", lines -> lines.replace("{jobs}", IN_SLOT_0) + IN_BULLMQ, Programs.find("node").toString());
         start("celery", "-app.py", lines -> lines + IN_CELERY, Programs.find(PYTHON).toString());
         assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/Accounts.java")))
                 .containsIgnoringWhitespaces(lines("jedis"), lines("unconfirmed"));

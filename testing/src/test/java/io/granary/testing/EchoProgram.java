@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.contentOf;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.granary.slots.tier.Programs;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A client in another process. It writes each line of its input to the key of that name, and prints the value of the key. */
 final class EchoProgram implements UnaryOperator<String>, AutoCloseable {
@@ -27,6 +30,23 @@ final class EchoProgram implements UnaryOperator<String>, AutoCloseable {
                 await redis.set(line, line);
                 console.log(await redis.get(line));
             }).on("close", () => redis.disconnect());
+            """;
+    static final String IN_NODE_REDIS = """
+
+            require("readline").createInterface({ input: process.stdin }).on("line", async (line) => {
+                await retry(() => redis.set(line, line));
+                console.log(await retry(() => redis.get(line)));
+            });
+            """;
+    /** A repeated job prints nothing. */
+    static final String IN_BULLMQ = """
+
+            const pending = new Set();
+            worker.on("completed", (job, result) => pending.delete(result) && console.log(result));
+            require("readline").createInterface({ input: process.stdin }).on("line", async (line) => {
+                pending.add(line);
+                await queue.add("echo", line);
+            });
             """;
     static final String IN_CELERY = """
 
@@ -66,8 +86,10 @@ final class EchoProgram implements UnaryOperator<String>, AutoCloseable {
         errors = Path.of(file + ".errors");
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile());
         builder.command().add(Files.writeString(file, source).toString());
+        String modules = Stream.of("ioredis", "node-redis", "bullmq").map(name -> Programs.installed(name + "/node_modules").toString())
+                .collect(Collectors.joining(File.pathSeparator));
         builder.environment().putAll(Map.of(
-                "NODE_PATH", Programs.installed("ioredis/node_modules").toString(), "GOPATH", Programs.installed("go-redis").toString(),
+                "NODE_PATH", modules, "GOPATH", Programs.installed("go-redis").toString(),
                 "GOCACHE", Programs.installed("go-redis/cache").toString(), "GOTMPDIR", String.valueOf(file.getParent()),
                 "GO111MODULE", "off", "CGO_ENABLED", "0"));
         process = builder.start();
