@@ -111,7 +111,7 @@ final class GraphEditor {
                     && (!links.isFull(other, layer) || makeRoom(other, layer, number, needed))) {
                 links.link(number, other, layer);
                 if (notes != null) {
-                    notes.note(layer, other, givenUp, subject.distance(elements.element(other)));
+                    notes.note(layer, other, givenUp, subject.checksumDistance(elements.element(other)));
                 }
             }
         }
@@ -126,7 +126,7 @@ final class GraphEditor {
                 if (!links.exists(other) || other == number || layer > Element.layer(memory, elements.element(other))) {
                     return false;
                 }
-                sum = ChosenLinks.add(sum, subject.distance(elements.element(other)));
+                sum = ChosenLinks.add(sum, subject.checksumDistance(elements.element(other)));
             }
         }
         return known.layers() == layers && known.hasChecksum(sum);

@@ -55,6 +55,11 @@ public abstract sealed class Probe permits FloatProbe, ByteProbe, BitProbe {
     /** The distance from the element at an address. It is never NaN. */
     public abstract float distance(long element);
 
+    /** The distance for the checksum of {@link ChosenLinks}. Files contain that, so its rounding is part of their format. */
+    float checksumDistance(long element) {
+        return distance(element);
+    }
+
     /** How far {@link #distance} may be from the distance that exact components would have. */
     public final float error(long element) {
         return metric == Metric.COSINE ? cosineError(element) : 2 * norm * Element.norm(memory, element) * cosineError(element);
