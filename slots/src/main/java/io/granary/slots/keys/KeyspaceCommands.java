@@ -85,8 +85,6 @@ public final class KeyspaceCommands {
 
     /** If expired keys must not be removed, RANDOMKEY gives up after it has found this many of them. */
     private static final int RANDOM_TRIES = 100;
-    /** The number of records that one step of a walk visits. */
-    private static final int STEP = 1000;
 
     private KeyspaceCommands() {}
 
@@ -140,10 +138,7 @@ public final class KeyspaceCommands {
         lock.lock();
         try {
             SlotStore store = call.keyspace().store(call.database(), slot);
-            long cursor = 0;
-            do {
-                cursor = store.table().scan(cursor, STEP, record -> filter.visit(store, record));
-            } while (cursor != 0);
+            store.table().forEach(record -> filter.visit(store, record));
         } finally {
             lock.unlock();
         }

@@ -80,7 +80,7 @@ abstract sealed class GrowingTable permits SlotTable {
     private int removalsToLook;
 
     /** The sum of the values that were last read only to bring them into the cache. */
-    private long touched;
+    long touched;
 
     GrowingTable(Database database, int slot, Heap heap, KeyHash keyHash) {
         this.database = database;

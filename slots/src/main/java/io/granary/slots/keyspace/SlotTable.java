@@ -20,6 +20,9 @@ public final class SlotTable extends GrowingTable {
     private static final long NOWHERE = -1;
     private static final int SAMPLE_BUCKETS = 4096;
     private static final int RANDOM_TRIES = 256;
+    private static final int BUCKETS_TOGETHER = 8;
+    /** A usual key ends within the word that begins so far from the beginning of its record. */
+    private static final int KEY_REACH_BYTES = 32;
 
     private final long lastTouchable;
 
@@ -145,6 +148,37 @@ public final class SlotTable extends GrowingTable {
 
     // -- walks
 
+    /** Visits each record once. This is faster than a {@link #scan}, because it hashes no key. The table must not change meanwhile. */
+    public void forEach(RecordVisitor visitor) {
+        long count = allBuckets();
+        for (long first = 0; first < count; first += BUCKETS_TOGETHER) {
+            long end = Math.min(count, first + BUCKETS_TOGETHER);
+            touchRecords(first, end);
+            for (long number = first; number < end; number++) {
+                visitBucket(bucketNumber(number), visitor);
+            }
+        }
+    }
+
+    /** Loads the keys of some buckets into the cache. These reads do not wait for each other. */
+    private void touchRecords(long first, long end) {
+        long sum = 0;
+        for (long number = first; number < end; number++) {
+            long bucket = bucketNumber(number);
+            for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
+                long record = Math.min(record(bucket, Integer.numberOfTrailingZeros(bits)), lastTouchable);
+                sum += getLong(memory, record) + getLong(memory, record + KEY_REACH_BYTES);
+            }
+        }
+        touched = sum;
+    }
+
+    private void visitBucket(long bucket, RecordVisitor visitor) {
+        for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
+            visitor.visit(record(bucket, Integer.numberOfTrailingZeros(bits)));
+        }
+    }
+
     /** As {@link #visitInterval(long, long, RecordVisitor)}, up to the end of the home bucket. */
     long visitInterval(long position, RecordVisitor visitor) {
         return visitInterval(position, END, visitor);
@@ -204,9 +238,7 @@ public final class SlotTable extends GrowingTable {
         long index = home;
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
-            for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
-                visitor.visit(record(bucket, Integer.numberOfTrailingZeros(bits)));
-            }
+            visitBucket(bucket, visitor);
             if (Bucket.overflow(memory, bucket) == 0) {
                 break;
             }
