@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * rdb.c.
  *
  * <p>Tokens and encrypted values never become smaller, and the attempt takes a third of the time of a snapshot. So after a long series of
- * short strings without a gain, the encoder tries only a sample of them, until one becomes smaller again. It tries each longer string.
+ * short strings of similar length without a gain, the encoder tries only a sample of them, until one becomes smaller again. It tries each
+ * longer string.
  */
 final class StringEncoder {
 
@@ -31,6 +32,7 @@ final class StringEncoder {
     private static final int PACKED_HEAD_BYTES_MAX = 1 + 2 * LENGTH_BYTES_MAX;
 
     private static final int SHORT_BYTES_MAX = 256;
+    private static final int SIMILAR_BYTES = 8;
     private static final int SERIES = 1024;
     /** A prime, so that the sample has both keys and values if they alternate. */
     private static final int SAMPLE_EVERY = 17;
@@ -40,8 +42,8 @@ final class StringEncoder {
 
     /** Null if strings are not compressed. */
     private final @Nullable Lzf lzf;
-    /** The short strings since the last one that became smaller. */
-    private long withoutGain;
+    /** For each range of short lengths: the strings since the last one that became smaller. */
+    private final long[] withoutGain = new long[SHORT_BYTES_MAX / SIMILAR_BYTES + 1];
 
     /** @param pack whether to compress long strings ({@code rdbcompression}) */
     StringEncoder(boolean pack) {
@@ -79,10 +81,11 @@ final class StringEncoder {
         }
         if (lzf != null && length >= PACKED_BYTES_MIN && length <= RdbFormat.STRING_BYTES_MAX) {
             boolean isShort = length <= SHORT_BYTES_MAX;
-            boolean tries = !isShort || withoutGain < SERIES || withoutGain % SAMPLE_EVERY == 0;
+            long series = isShort ? withoutGain[(int) length / SIMILAR_BYTES] : 0;
+            boolean tries = series < SERIES || series % SAMPLE_EVERY == 0;
             long behind = tries ? writePacked(lzf, bytes, offset, (int) length, out, at) : at;
             if (isShort) {
-                withoutGain = behind > at ? 0 : withoutGain + 1;
+                withoutGain[(int) length / SIMILAR_BYTES] = behind > at ? 0 : series + 1;
             }
             if (behind > at) {
                 return behind;

@@ -11,7 +11,7 @@ final class StringEncoderTest {
 
     private static final long SEED = 1;
     private static final int MANY = 10_000;
-    private static final byte[] SHORT_TEXT = Bytes.latin("text".repeat(16));
+    private static final byte[] SHORT_TEXT = Bytes.latin("text".repeat(8));
     private static final byte[] LONG_TEXT = Bytes.latin("text".repeat(100));
 
     private final StringEncoder encoder = new StringEncoder(true);
@@ -43,8 +43,9 @@ final class StringEncoderTest {
     }
 
     @Test
-    void longTextsAreCompressedAfterManyTokens() {
+    void textsOfOtherLengthsAreCompressedAfterManyTokens() {
         writeTokens(MANY);
+        assertThat(missed(Bytes.latin("text".repeat(16)), 1)).isZero();
         assertThat(missed(LONG_TEXT, 1)).isZero();
     }
 
