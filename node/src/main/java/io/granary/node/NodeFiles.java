@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.network.EventLoops;
@@ -76,7 +77,7 @@ final class NodeFiles {
                     replaced.keep(folder, true);
                 }
             });
-            appendOnlyFile.load(follower -> client(follower, this::catchUp), ofReplica, node.base().shutdown()::isRequested);
+            appendOnlyFile.load(follower -> client(follower, this::catchUp, assistance()), ofReplica, node.base().shutdown()::isRequested);
             return;
         }
         rdb.start(ofReplica, node.base().shutdown()::isRequested);
@@ -90,7 +91,15 @@ final class NodeFiles {
 
     /** A client that runs the commands of a file while its thread holds the locks of all slots. */
     FileClient client(StreamFollower follower) {
-        return client(follower, () -> { });
+        return client(follower, () -> { }, null);
+    }
+
+    /** No client is served during the load, so it can use the cores of the event loops. Without cluster mode, all keys have one lock. */
+    private FileClient.@Nullable Assistance assistance() {
+        Configuration configuration = node.base().configuration();
+        long roundBytes = configuration.number("parallel-apply-bytes").value();
+        return !node.base().clustered() || roundBytes == 0 ? null
+                : new FileClient.Assistance(node.base().faults().threads(), configuration.number("io-threads").intValue(), roundBytes);
     }
 
     /** A load is faster than the clients were, so it does the background work that had made room for their writes. */
@@ -107,8 +116,8 @@ final class NodeFiles {
         }
     }
 
-    private FileClient client(StreamFollower follower, Runnable afterCommands) {
+    private FileClient client(StreamFollower follower, Runnable afterCommands, FileClient.@Nullable Assistance assistance) {
         return new FileClient(node.clients().registry(), dispatchers, loops.allocator(), new SplittableRandom(node.base().clock().nanos()),
-                follower, afterCommands);
+                follower, afterCommands, assistance);
     }
 }

@@ -32,7 +32,9 @@ import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -72,12 +74,12 @@ final class AofLoader implements StreamFollower, LoadProgress {
     private long committedOffset;
     /** Whether more commands can be appended to the last file. */
     private boolean resumable;
-    private long errors;
+    private final AtomicBoolean hasErred = new AtomicBoolean();
     private boolean inBase;
     /** Whether the data lack a value or a write of the current file. */
-    private boolean skipped;
+    private volatile boolean skipped;
     /** What the operator can do about the write that has ended the load; empty if none has. */
-    private String advice = "";
+    private volatile String advice = "";
 
     /**
      * @param replication null if the node still has its replication log, and is writing to the last file
@@ -213,6 +215,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
                     // the next file selects it too, unless a loss of power has taken its first lines
                     ofLog = false;
                     client.run(MemorySegment.ofArray(IncrementWriter.select(loaded.replication().database())));
+                    client.flush();
                 }
             }
             return Channels.newChannel(
@@ -226,11 +229,15 @@ final class AofLoader implements StreamFollower, LoadProgress {
             current = commands::position;
             boolean begun = false;
             while (commands.next()) {
+                if (commands.ofLog() != ofLog || !Objects.equals(commands.historyId(), historyId)) {
+                    client.flush();
+                }
                 follow(part, commands, !begun);
                 begun = true;
                 ofLog = commands.ofLog();
                 client.run(MemorySegment.ofBuffer(commands.requests()));
             }
+            client.flush();
             if (commands.position() > 0) {
                 follow(part, commands, !begun);
                 offset = commands.offset();
@@ -347,7 +354,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     /** Only logs the first error, because Redis ignores errors here. */
     @Override
     public void erred(String command, String error) {
-        if (errors++ == 0) {
+        if (!hasErred.getAndSet(true)) {
             log.warning("The command '" + command + "' of the append only file was answered with an error: " + log.userData(error));
         }
     }

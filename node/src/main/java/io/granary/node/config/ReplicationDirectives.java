@@ -58,7 +58,7 @@ final class ReplicationDirectives {
                             + "replica that is making progress; 0 for never.").effective(),
             size("parallel-apply-bytes", 0, 128 << 10, 32 << 10,
                     "The amount of pending writes at which a cluster replica with several event loops applies them in parallel. 0 disables "
-                            + "this, and also parallel snapshot loading.").effective().ofNode(),
+                            + "this, and also the parallel loading of files and snapshots.").effective().ofNode(),
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
                     "Seconds without replicas after which the primary frees the backlog; 0 for never. Paired sites always keep it.")
                     .effective(),

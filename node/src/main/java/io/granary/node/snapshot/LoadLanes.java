@@ -29,7 +29,7 @@ final class LoadLanes implements AutoCloseable {
         this.services = services;
         this.taker = taker;
         int parallelBytes = services.parallelBytes();
-        parallel = services.loops() > 1 && parallelBytes > 0;
+        parallel = parallelBytes > 0;
         batchBytes = parallel ? 4 * parallelBytes : KeyBatch.SMALL_BYTES;
         // with a power of two, no two lanes use the same heap
         lanes = new Lane[parallel ? Integer.highestOneBit(Math.min(services.loops(), THREADS_MAX)) : 1];

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A replica that applies its stream on several event loops looks like one that applies it in order. */
+/** A node that applies its primary's stream or its own file on several threads looks like one that applies it in order. */
 class ParallelStreamTest {
 
     private static final int COUNTERS = 24;
@@ -29,13 +30,14 @@ class ParallelStreamTest {
     private static final class Shard implements AutoCloseable {
 
         final EmbeddedCluster cluster;
-        final Connection primary;
+        Connection primary;
         Connection replica;
         private final SplittableRandom random = new SplittableRandom(1);
 
-        Shard(String parallelBytes) {
-            cluster = EmbeddedCluster.startWithReplicas(1, 1, "--io-threads", "4", "--parallel-apply-bytes", parallelBytes,
-                    "--cluster-databases", "2", "--enable-debug-command", "yes", "--repl-backlog-size", "64mb");
+        Shard(String parallelBytes, String... directives) {
+            Stream<String> usual = Stream.of("--io-threads", "4", "--parallel-apply-bytes", parallelBytes, "--cluster-databases", "2",
+                    "--enable-debug-command", "yes", "--repl-backlog-size", "64mb");
+            cluster = EmbeddedCluster.startWithReplicas(1, 1, Stream.concat(usual, Stream.of(directives)).toArray(String[]::new));
             primary = Connection.raw(cluster.node(0).port());
             replica = Connection.raw(cluster.node(1).port());
             replica.ask("READONLY");
@@ -144,6 +146,31 @@ class ParallelStreamTest {
                 shard.replica = Connection.raw(shard.cluster.node(1).port());
                 shard.assertEqual(1);
             }
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void aLongAppendOnlyFileRestoresTheDataAndTheLog() {
+        try (Shard shard = new Shard("200", "--appendonly", "yes")) {
+            shard.write(100);
+            shard.cluster.node(1).stop();
+            shard.replica.close();
+            // these exceed a chunk: a batch of short commands, a command, and a transaction
+            shard.write(600);
+            shard.primary.ask("SET", "long", "x".repeat(1 << 20));
+            shard.primary.ask("EVAL", "for i = 1, 30000 do redis.call('RPUSH', KEYS[1], i) end", "1", "list");
+            IntStream.range(0, 20).forEach(_ -> shard.write(1));
+            String digest = shard.primary.ask("DEBUG", "DIGEST").text();
+            shard.primary.close();
+            shard.cluster.node(0).stop();
+
+            shard.cluster.nodes().forEach(EmbeddedNode::start);
+            shard.cluster.awaitOk();
+            shard.primary = Connection.raw(shard.cluster.node(0).port());
+            shard.replica = Connection.raw(shard.cluster.node(1).port());
+            assertThat(shard.primary.ask("DEBUG", "DIGEST").text()).isEqualTo(digest);
+            shard.assertEqual(0);
         }
     }
 
