@@ -1,5 +1,7 @@
 package io.granary.node.formation;
 
+import java.util.Collection;
+
 /**
  * Where a node runs. The nodes of a zone may fail together, and so may the nodes of a host.
  *
@@ -8,16 +10,28 @@ package io.granary.node.formation;
  */
 public record Location(String zone, String host) {
 
+    /** A shared machine weighs as much as this number of shared zones. */
+    private static final long MACHINE_WEIGHT = 100;
+
     /** The location of a node with this {@code machine-name}. If the name is empty, the node's address stands for its machine. */
     public static Location of(String zone, String machine, String address) {
         return new Location(zone, machine.isEmpty() ? address : machine);
     }
 
-    boolean sharesZone(Location other) {
+    /** How much of this location other nodes share, whatever their roles. Each choice of a shard for a node minimizes it. */
+    public long crowding(Collection<Location> others) {
+        long crowding = 0;
+        for (Location other : others) {
+            crowding += (sharesHost(other) ? MACHINE_WEIGHT : 0) + (sharesZone(other) ? 1 : 0);
+        }
+        return crowding;
+    }
+
+    private boolean sharesZone(Location other) {
         return !zone.isEmpty() && zone.equals(other.zone);
     }
 
-    boolean sharesHost(Location other) {
+    private boolean sharesHost(Location other) {
         return !host.isEmpty() && host.equals(other.host);
     }
 }

@@ -18,10 +18,8 @@ import java.util.function.Function;
  */
 public final class ReplicaPlacement {
 
-    // Each kind of neighbour weighs more than any number of neighbours of the next kind.
-    private static final long PRIMARY_IN_ZONE = 1_000_000_000_000L;
-    private static final long PRIMARY_ON_HOST = 100_000_000;
-    private static final long REPLICA_IN_ZONE = 10_000;
+    /** More than two replicas can share with their primaries, so that the primaries only break a tie, also in an exchange. */
+    private static final long SHARD_WEIGHT = 1000;
 
     private static final int PASSES_MAX = 10;
 
@@ -81,16 +79,10 @@ public final class ReplicaPlacement {
         return primaryOf;
     }
 
-    /**
-     * How much a replica has in common with the other copies of a shard. A zone that it shares with the primary weighs most, then the
-     * primary's host, then the zones and hosts of other replicas.
-     */
+    /** The {@linkplain Location#crowding crowding} of a replica in a shard. In a tie, the replica keeps away from the primary. */
     public static long crowding(Location replica, Location primary, Collection<Location> otherReplicas) {
-        long crowding = (replica.sharesZone(primary) ? PRIMARY_IN_ZONE : 0) + (replica.sharesHost(primary) ? PRIMARY_ON_HOST : 0);
-        for (Location other : otherReplicas) {
-            crowding += (replica.sharesZone(other) ? REPLICA_IN_ZONE : 0) + (replica.sharesHost(other) ? 1 : 0);
-        }
-        return crowding;
+        long byPrimary = replica.crowding(List.of(primary));
+        return SHARD_WEIGHT * (byPrimary + replica.crowding(otherReplicas)) + byPrimary;
     }
 
     /** Makes each exchange that helps. Returns whether there was one. */

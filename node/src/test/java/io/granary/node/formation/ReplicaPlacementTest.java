@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,11 +36,11 @@ class ReplicaPlacementTest {
     }
 
     @Test
-    void theZoneOfThePrimaryCountsMoreThanTheHostsOfTheReplicas() {
+    void aSharedHostCountsMoreThanASharedZoneAndThePrimaryBreaksATie() {
         Location primary = new Location("a", "one");
-        List<Location> others = List.of(new Location("b", "two"), new Location("b", "two"));
-        assertThat(ReplicaPlacement.crowding(new Location("a", "three"), primary, others))
-                .isGreaterThan(ReplicaPlacement.crowding(new Location("b", "two"), primary, others));
+        List<Location> others = List.of(new Location("b", "two"));
+        assertThat(Stream.of(new Location("b", "three"), new Location("a", "three"), others.getFirst(), primary)
+                .map(replica -> ReplicaPlacement.crowding(replica, primary, others)).toList()).isSorted().doesNotHaveDuplicates();
         assertThat(ReplicaPlacement.crowding(new Location("c", "three"), primary, others)).isZero();
     }
 }

@@ -1,6 +1,5 @@
 package io.granary.tools.cluster;
 
-import io.granary.node.formation.ReplicaPlacement;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,7 +44,7 @@ public record ReplicaExchange(NodeReport one, NodeReport other, NodeReport prima
     }
 
     private static long crowding(NodeReport replica, NodeReport primary) {
-        return ReplicaPlacement.crowding(replica.location(), primary.location(), List.of());
+        return replica.location().crowding(List.of(primary.location()));
     }
 
     /** Moves both replicas. Returns false if one does not have the data of its new primary in time. */

@@ -15,15 +15,9 @@ import java.util.Optional;
  */
 record Staffing(Layout layout, List<String> kept, int nodesPerShard) {
 
-    /** A shared machine weighs as much as this number of shared zones. */
-    private static final long MACHINE_WEIGHT = 100;
-
     /** How much of its location a node shares with others. */
     static long crowding(Member node, List<Member> others) {
-        Location own = node.location();
-        return others.stream().filter(other -> !other.id().equals(node.id())).map(Member::location)
-                .mapToLong(other -> (other.host().equals(own.host()) ? MACHINE_WEIGHT : 0) + (other.zone().equals(own.zone()) ? 1 : 0))
-                .sum();
+        return node.location().crowding(others.stream().filter(other -> !other.id().equals(node.id())).map(Member::location).toList());
     }
 
     /** The nodes that stay in the cluster, and that their shards do not need. */
