@@ -25,7 +25,13 @@ public sealed interface Contact {
     }
 
     /** The node will answer when it has loaded its data. */
-    record Loading(String reason) implements Contact {}
+    record Loading(String reason, long loadedBytes) implements Contact {
+
+        /** A node that does not tell how far it is. */
+        public Loading(String reason) {
+            this(reason, -1);
+        }
+    }
 
     /** The node will answer when this problem has ended. */
     record Busy(ProblemCode cause, String reason) implements Contact {}

@@ -1,18 +1,26 @@
 package io.granary.tools.cluster;
 
 import java.io.IOException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A point in time at which a wait ends. */
 public final class Deadline {
 
     private static final int POLL_MS = 25;
+    private static final long SURVEY_INTERVAL_MS_MAX = 1000;
+    /** The minimum number of surveys before a wait without progress ends. */
+    private static final int SURVEYS = 4;
 
     private final long startedNs = System.nanoTime();
     private final long lengthNs;
+    private final @Nullable SyncProgress progress;
 
-    private Deadline(long lengthNs) {
+    private Deadline(long lengthNs, @Nullable SyncProgress progress) {
         this.lengthNs = lengthNs;
+        this.progress = progress;
     }
 
     public static Deadline inSeconds(int seconds) {
@@ -20,12 +28,27 @@ public final class Deadline {
     }
 
     public static Deadline inMs(long ms) {
-        return new Deadline(ms * 1_000_000);
+        return new Deadline(ms * 1_000_000, null);
+    }
+
+    /** A deadline that starts again whenever one of the nodes makes {@linkplain SyncProgress progress}. Only one thread may use it. */
+    public static Deadline withoutProgress(long ms, Supplier<Survey> nodes) {
+        return withoutProgress(ms, nodes, _ -> { });
+    }
+
+    /** @param renewed is called each time the deadline starts again */
+    public static Deadline withoutProgress(long ms, Supplier<Survey> nodes, Consumer<Survey> renewed) {
+        return new Deadline(ms * 1_000_000, new SyncProgress(nodes, renewed, Math.min(SURVEY_INTERVAL_MS_MAX, ms / SURVEYS) * 1_000_000));
+    }
+
+    /** A deadline of the same length that counts only the time without progress; this one if it already does. */
+    Deadline renewedBy(Supplier<Survey> nodes) {
+        return progress == null ? withoutProgress(lengthNs / 1_000_000, nodes) : this;
     }
 
     /** The earlier of this deadline and a deadline {@code seconds} from now. */
     Deadline orSooner(int seconds) {
-        return new Deadline(Math.min(seconds * 1_000_000_000L, startedNs + lengthNs - System.nanoTime()));
+        return new Deadline(Math.min(seconds * 1_000_000_000L, lengthNs - countedNs()), null);
     }
 
     public double elapsedSeconds() {
@@ -33,7 +56,11 @@ public final class Deadline {
     }
 
     public boolean passed() {
-        return System.nanoTime() - startedNs > lengthNs;
+        return countedNs() > lengthNs;
+    }
+
+    private long countedNs() {
+        return progress == null ? System.nanoTime() - startedNs : progress.idleNs();
     }
 
     /** The condition that {@link #await} waits for. An exception ends the wait. */

@@ -146,10 +146,10 @@ public final class Joining {
         return survey.replicasOf(primary).stream().filter(each -> !each.id().equals(replica.id())).map(NodeReport::location).toList();
     }
 
-    /** Makes a node a replica of a primary. Returns false if it does not have the primary's data in time. */
+    /** Makes a node a replica of a primary. Returns false if its sync makes no progress for the length of the deadline. */
     public static boolean follow(NodeReport replica, NodeReport primary, Links links, Deadline deadline) throws IOException {
         links.require(replica, "CLUSTER", "REPLICATE", primary.id());
-        return deadline.await(() -> {
+        return deadline.renewedBy(() -> Survey.of(List.of(replica.address(), primary.address()), links.access())).await(() -> {
             NodeReport now = NodeReport.of(replica.address(), links.access());
             return now.reachable() && now.self().primaryId().equals(primary.id()) && now.inStep() && hasHistoryOf(now, primary, links);
         });

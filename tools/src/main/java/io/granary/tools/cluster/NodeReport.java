@@ -118,7 +118,8 @@ public record NodeReport(
         // Redis answers only few commands until its data are loaded
         if (info.number("loading") == 1) {
             String percent = info.text("loading_loaded_perc");
-            return new Contact.Loading("loading, " + percent + " %, about " + info.text("loading_eta_seconds") + " s left");
+            return new Contact.Loading("loading, " + percent + " %, about " + info.text("loading_eta_seconds") + " s left",
+                    info.number("loading_loaded_bytes"));
         }
         return answered && last instanceof Contact.Down ? new Contact.Busy(ProblemCode.LOOP_STALLED, last.reason()) : last;
     }

@@ -32,6 +32,11 @@ final class PodNodes {
         }
     }
 
+    /** The reports of all pods that have an address. */
+    Survey reports() {
+        return new Survey(List.copyOf(reports.values()));
+    }
+
     /** Empty if the pod has no address yet. */
     Optional<NodeReport> in(Pod pod) {
         return Optional.ofNullable(reports.get(pod));

@@ -4,17 +4,20 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Stability;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.upgrade.RestartOrder;
+import io.granary.tools.upgrade.RestartRules;
 import io.granary.tools.upgrade.VersionCheck;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -34,8 +37,11 @@ public final class Rollout {
     private final Consumer<String> progress;
     private final Set<String> restarted = new LinkedHashSet<>();
     private boolean versionsChecked;
+    /** Whether this run has passed the checks before the first restart of a ready pod. */
+    private boolean begun;
+    private Survey lastReports = new Survey(List.of());
 
-    /** @param timeoutMs limits the wait for each pod */
+    /** @param timeoutMs limits the time without progress */
     public Rollout(KubernetesApi api, String name, int port, Access access, long timeoutMs, Consumer<String> progress) {
         this.api = api;
         this.name = name;
@@ -52,7 +58,7 @@ public final class Rollout {
 
     /** Returns the addresses of the nodes when all pods are up to date and ready. */
     public List<Address> run() throws IOException {
-        Deadline deadline = Deadline.inMs(timeoutMs);
+        Deadline deadline = deadline();
         String told = "";
         while (true) {
             int before = restarted.size();
@@ -70,7 +76,7 @@ public final class Rollout {
                 state = "Waiting: " + refusal.getMessage();
             }
             if (restarted.size() > before) {
-                deadline = Deadline.inMs(timeoutMs);
+                deadline = deadline();
             } else if (deadline.passed()) {
                 throw new ClusterUnhealthy("the rollout has timed out. " + state);
             }
@@ -82,11 +88,16 @@ public final class Rollout {
         }
     }
 
+    private Deadline deadline() {
+        return Deadline.withoutProgress(timeoutMs, () -> lastReports);
+    }
+
     /** Takes one step if that is safe. Returns the step, or the reason to wait. */
     private String advance(StatefulSet set) throws IOException {
         List<Pod> pods = set.pods();
         List<Pod> unready = pods.stream().filter(pod -> !pod.ready()).toList();
         PodNodes nodes = new PodNodes(pods, port, access);
+        lastReports = nodes.reports();
         if (!versionsChecked) {
             checkVersions(set);
         }
@@ -107,13 +118,38 @@ public final class Rollout {
             return "Waiting until these pods are ready:"
                     + unready.stream().map(pod -> "\n  " + pod.name() + ": " + pod.diagnosis().reason()).collect(Collectors.joining());
         }
-        Optional<String> problem = pods.size() == 1 ? Optional.empty() : instability(pods, nodes);
+        // the restart of a single pod is an outage at any time
+        return pods.size() == 1 ? evict(pods.getFirst()) : restartNext(pods, nodes);
+    }
+
+    /** Requires that all pods are ready, and that one is outdated. */
+    private String restartNext(List<Pod> pods, PodNodes nodes) throws IOException {
+        Survey cluster = nodes.cluster();
+        Optional<String> problem = silentPod(pods, nodes).or(() -> Stability.beforeRestart(cluster));
+        if (problem.isEmpty() && !begun) {
+            problem = begin(cluster);
+        }
         if (problem.isPresent()) {
             return "Waiting: " + problem.get();
         }
-        // replicas first, so that each shard fails over only once, and to an updated node
-        return evict(pods.stream().filter(Pod::outdated).min(Comparator.comparing(pod -> nodes.is(pod, node -> !node.slots().isEmpty())))
-                .orElseThrow());
+        List<Pod> outdated = pods.stream().filter(Pod::outdated).toList();
+        Function<NodeReport, Optional<Pod>> outdatedPod = node ->
+                outdated.stream().filter(pod -> nodes.is(pod, own -> own.id().equals(node.id()))).findFirst();
+        // a pod outside the cluster has no place in the order
+        return evict(RestartOrder.remaining(cluster, node -> outdatedPod.apply(node).isEmpty()).stream().findFirst().flatMap(outdatedPod)
+                .orElseGet(outdated::getFirst));
+    }
+
+    /** Returns the reason to wait. An outage is none: the StatefulSet has the shape that its owner wants, and must remain updatable. */
+    private Optional<String> begin(Survey cluster) throws IOException {
+        try (Links links = new Links(access)) {
+            Optional<String> undoable = RestartRules.undoableKeys(cluster, links);
+            if (undoable.isEmpty()) {
+                RestartRules.outage(cluster, links).ifPresent(outage -> progress.accept("Warning: " + outage));
+                begun = true;
+            }
+            return undoable;
+        }
     }
 
     /** The claims of an uninstalled release outlive it. Their nodes would wait for the other pods forever. */
@@ -134,10 +170,9 @@ public final class Rollout {
         versionsChecked = true;
     }
 
-    private static Optional<String> instability(List<Pod> pods, PodNodes nodes) {
+    private static Optional<String> silentPod(List<Pod> pods, PodNodes nodes) {
         return pods.stream().filter(pod -> !nodes.is(pod, NodeReport::reachable)).findFirst()
-                .map(pod -> pod.name() + " does not answer (" + nodes.in(pod).map(NodeReport::problem).orElse("no address") + ")")
-                .or(() -> Stability.problem(nodes.cluster()));
+                .map(pod -> pod.name() + " does not answer (" + nodes.in(pod).map(NodeReport::problem).orElse("no address") + ")");
     }
 
     private String evict(Pod pod) throws IOException {

@@ -54,7 +54,7 @@ public final class Reshaping {
         void migrate(Survey cluster, Plan plan) throws IOException;
     }
 
-    /** @param timeoutMs limits each wait */
+    /** @param timeoutMs limits the time without progress in each wait */
     public Reshaping(List<Address> members, Shape shape, Access access, long timeoutMs, Operator operator) {
         this.members = members;
         this.shape = shape;
@@ -65,7 +65,7 @@ public final class Reshaping {
 
     /** Returns the cluster once it is stable and has the shape; empty if the operator wanted only the plan. */
     public Optional<Survey> run() throws IOException {
-        Roster first = stable("nothing was changed, because ");
+        Roster first = stable("nothing was changed, because ", Deadline.withoutProgress(timeoutMs, this::nodes));
         try (Links links = new Links(access)) {
             if (!operator.approves(new Preflight(first, shape, links).plan(), first.all())) {
                 return Optional.empty();
@@ -74,14 +74,13 @@ public final class Reshaping {
         try {
             operator.finishMigrations(first.cluster());
             for (int steps = Planner.stepsMax(first.layout()); steps > 0; steps--) {
-                Roster roster = stable("the same command resumes when the cluster is ok: ");
+                Roster roster = stable("the same command resumes when the cluster is ok: ", deadline());
                 List<Step> plan = roster.plan(shape);
                 if (plan.isEmpty()) {
                     return Optional.of(roster.cluster());
                 }
                 Step step = plan.getFirst();
-                // also keeps the cluster from recording the failovers as choices of the operator
-                Spreading.pause(roster.cluster().answering(), 2 * timeoutMs + WarmUps.LIMIT_MS, access);
+                pauseSpreading(roster.cluster());
                 operator.begins(step, roster.all());
                 take(step, roster);
             }
@@ -91,9 +90,13 @@ public final class Reshaping {
         }
     }
 
+    /** Also keeps the cluster from recording the failovers as choices of the operator. */
+    private void pauseSpreading(Survey cluster) {
+        Spreading.pause(cluster.answering(), 2 * timeoutMs + WarmUps.LIMIT_MS, access);
+    }
+
     /** Waits for two equal surveys without a problem, because one survey is no snapshot. */
-    private Roster stable(String failure) throws IOException {
-        Deadline deadline = Deadline.inMs(timeoutMs);
+    private Roster stable(String failure, Deadline deadline) throws IOException {
         Layout last = null;
         boolean told = false;
         while (true) {
@@ -183,6 +186,10 @@ public final class Reshaping {
     }
 
     private Deadline deadline() {
-        return Deadline.inMs(timeoutMs);
+        return Deadline.withoutProgress(timeoutMs, this::nodes, this::pauseSpreading);
+    }
+
+    private Survey nodes() {
+        return Roster.of(members, access).all();
     }
 }

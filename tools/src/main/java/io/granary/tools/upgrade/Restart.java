@@ -1,6 +1,7 @@
 package io.granary.tools.upgrade;
 
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Stability;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.Optional;
@@ -31,7 +32,7 @@ final class Restart {
         after = survey.reports().stream().filter(node -> node.id().equals(before.id())).findFirst()
                 .orElseGet(() -> survey.reports().stream().filter(node -> node.address().equals(before.address())).findFirst()
                         .orElse(before));
-        problem = RollingUpgrade.problem(survey);
+        problem = Stability.beforeRestart(survey);
     }
 
     boolean isComplete() {
@@ -50,9 +51,9 @@ final class Restart {
         return node.info().text("run_id");
     }
 
-    /** A text that changes while the restart makes progress. */
-    String progress() {
-        return commandRuns + " " + after.problem() + " " + runId(after) + " " + after.info().text("master_sync_read_bytes") + " " + problem;
+    /** A text that changes with each phase of the restart. */
+    String phase() {
+        return commandRuns + " " + after.runs() + " " + runId(after) + " " + problem.isPresent();
     }
 
     /** Why the restart is not complete, and the next step. */

@@ -3,21 +3,19 @@ package io.granary.tools.upgrade;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
-import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Failover;
 import io.granary.tools.cluster.Failover.Manner;
-import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Spreading;
+import io.granary.tools.cluster.Stability;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.WarmUps;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -25,7 +23,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Restarts all nodes of a cluster, shard by shard: first the replicas of a shard, then a replica takes over, and the former primary
@@ -104,14 +101,7 @@ public final class RollingUpgrade {
 
     /** The nodes that have not restarted yet, in the order in which they would restart if no other node took over meanwhile. */
     public List<NodeReport> remaining(Survey survey) {
-        Comparator<NodeReport> begunFirst = Comparator.comparing(primary -> shard(survey, primary).noneMatch(this::isDone));
-        return survey.primaries().stream().sorted(begunFirst).flatMap(primary -> shard(survey, primary)).filter(node -> !isDone(node))
-                .toList();
-    }
-
-    /** The nodes of a shard, the primary last. */
-    private static Stream<NodeReport> shard(Survey survey, NodeReport primary) {
-        return Stream.concat(survey.replicasOf(primary).stream(), Stream.of(primary));
+        return RestartOrder.remaining(survey, this::isDone);
     }
 
     private boolean isDone(NodeReport node) {
@@ -135,7 +125,7 @@ public final class RollingUpgrade {
         Survey survey = readyCluster();
         if (!remaining(survey).isEmpty()) {
             try (Links links = new Links(access.waiting(timeoutMs))) {
-                RestartRules.requireNothingToUndo(survey, links);
+                refuse(RestartRules.undoableKeys(survey, links));
                 if (!accepted.unsaved()) {
                     UnsavedState.requireNone(survey, remaining(survey), links);
                 }
@@ -151,7 +141,7 @@ public final class RollingUpgrade {
                 return survey;
             }
             try (Links links = new Links(access.waiting(timeoutMs))) {
-                RestartRules.require(survey, links);
+                refuse(RestartRules.outage(survey, links));
             }
             pauseSpreading(survey);
             NodeReport next = remaining.getFirst();
@@ -194,7 +184,7 @@ public final class RollingUpgrade {
         long startNs = System.nanoTime();
         Process process = command.start(node.address());
         Restart restart = new Restart(node, command.lineFor(node.address()));
-        Deadline deadline = Deadline.inMs(timeoutMs);
+        Deadline deadline = Deadline.withoutProgress(timeoutMs, this::survey, this::pauseSpreading);
         String seen = "";
         while (true) {
             Survey survey = survey();
@@ -213,11 +203,10 @@ public final class RollingUpgrade {
                 }
                 return;
             }
-            // a node with much data may load for long, so only the time without progress counts
-            if (!restart.progress().equals(seen)) {
-                seen = restart.progress();
+            if (!restart.phase().equals(seen)) {
+                seen = restart.phase();
                 pauseSpreading(survey);
-                deadline = Deadline.inMs(timeoutMs);
+                deadline = Deadline.withoutProgress(timeoutMs, this::survey, this::pauseSpreading);
             }
             if (deadline.passed()) {
                 throw new ClusterUnhealthy(restart.reason());
@@ -240,10 +229,10 @@ public final class RollingUpgrade {
 
     /** Waits until the cluster has no problem. */
     private Survey soundCluster() throws IOException {
-        Deadline deadline = Deadline.inMs(timeoutMs);
+        Deadline deadline = Deadline.withoutProgress(timeoutMs, this::survey);
         while (true) {
             Survey survey = survey();
-            Optional<String> problem = problem(survey);
+            Optional<String> problem = Stability.beforeRestart(survey);
             if (problem.isEmpty()) {
                 return survey;
             }
@@ -258,19 +247,10 @@ public final class RollingUpgrade {
         return Survey.spreadingFrom(seeds, access).members();
     }
 
-    /** The worst problem of the cluster, with the next step. */
-    static Optional<String> problem(Survey survey) {
-        List<Finding> problems = new ArrayList<>(Checkup.of(survey, 0).stream().filter(Finding::isProblem).toList());
-        if (problems.isEmpty()) {
-            return survey.healthy() ? new ClusterPromise(survey).uncountedReplica()
-                    : Optional.of("the nodes do not agree about the cluster; granary check says more");
+    private static void refuse(Optional<String> reason) throws ClusterUnhealthy {
+        if (reason.isPresent()) {
+            throw new ClusterUnhealthy(reason.get());
         }
-        Finding worst = problems.getFirst();
-        return Optional.of(worst.text() + switch (worst.kind()) {
-            case NODE_DOWN -> ". Start this node; its log says why it has ended";
-            case SLOT_UNCOVERED, SLOT_OPEN, SLOT_OWNERS -> ". granary fix repairs the slots";
-            default -> ". The log of this node says more";
-        });
     }
 
     /** Finds a machine on which the new version was not installed. */

@@ -15,6 +15,7 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
@@ -90,6 +91,26 @@ class ReshapeTest extends WithOperator {
                     .limit(2).toList();
             assertThat(runs).map(CompletableFuture::join).allSatisfy(run -> assertThat(run.code()).as(run.err()).isZero());
             assertThat(survey(site).owners()).hasSize(4);
+        }
+    }
+
+    @Simulated
+    void aSyncMayOutlastTheTimeoutWhileItMakesProgress() throws IOException {
+        try (Site site = site(Setting.DEFAULT, 1, 2, "abcd")) {
+            Run.expecting(0, command(site, "012", 1, ""));
+            SplittableRandom random = new SplittableRandom(Simulation.seed());
+            for (int key = 0; key < 60; key++) {
+                byte[] value = new byte[64 << 10];
+                random.nextBytes(value);
+                call(site, 0, "SET", key, value);
+            }
+            call(site, 0, "CONFIG", "SET", "rdb-key-save-delay", 500_000);
+            long startNs = System.nanoTime();
+
+            Run.expecting(0, command(site, "0123", 1, ""));
+
+            assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isGreaterThan(Duration.ofSeconds(20));
+            assertThat(call(site, 3, "DBSIZE").text()).isEqualTo("60");
         }
     }
 

@@ -19,6 +19,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -43,6 +44,7 @@ class RolloutTest {
     private final Queue<Integer> refusals = new ConcurrentLinkedQueue<>();
     private final HttpServer server;
     private final KubernetesApi api;
+    private final List<String> printed = new ArrayList<>();
     private volatile String image = "registry:5000/granary:latest";
 
     private record FakePod(String name, String ip, boolean outdated, boolean ready) {}
@@ -103,7 +105,7 @@ class RolloutTest {
     }
 
     private List<String> rollOut(Access access, int timeoutMs) throws IOException {
-        Rollout rollout = new Rollout(api, "db", port, access, timeoutMs, _ -> { });
+        Rollout rollout = new Rollout(api, "db", port, access, timeoutMs, printed::add);
         rollout.run();
         return rollout.restarted();
     }
@@ -143,6 +145,21 @@ class RolloutTest {
         }
         assertThatThrownBy(() -> rollOut(ACCESS, 0)).hasMessageContaining("timed out");
         assertThat(pods.getFirst().outdated()).isTrue();
+    }
+
+    @Test
+    void flushedKeysDelayARolloutAsTheyStopAnUpgradeButAnOutageIsOnlyAnnounced() throws IOException {
+        addPod(true, true);
+        addPod(false, true);
+        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
+            node.call("CONFIG", "SET", "undo-flush-seconds", 300);
+            node.call("SET", "key", "value");
+            node.call("FLUSHALL");
+            assertThatThrownBy(() -> rollOut(ACCESS, 0)).hasMessageContaining("a restart would make this final");
+            node.call("MEMORY", "PURGE");
+        }
+        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
+        assertThat(printed).anyMatch(line -> line.startsWith("Warning: no replica can take over"));
     }
 
     @Test
