@@ -66,7 +66,8 @@ class KustomizeTest {
                 kubernetes.edit("granary.conf", "maxmemory auto", "maxmemory 100mb");
                 kubernetes.apply();
                 try (RunningProgram rollout = kubernetes.startRollout()) {
-                    await().untilAsserted(() -> assertThat(rollout.printed()).contains("these pods are ready: granary-0\n"));
+                    await().untilAsserted(() -> assertThat(kubernetes.kubelet().lastJobOutput())
+                            .contains("these pods are ready:\n  granary-0: Unschedulable"));
                     assertThat(kubernetes.kubelet().pods()).hasSize(5).hasSameElementsAs(others);
                     kubernetes.kubectl("uncordon", machine);
                     rollout.finish(kubernetes::check);

@@ -94,11 +94,16 @@ record Manifests(List<Object> objects) {
 
     /** Builds a folder with {@code kubectl kustomize}. */
     static Manifests built(Path folder) throws IOException, InterruptedException {
-        Process kubectl = new ProcessBuilder(Programs.find("kubectl").toString(), "kustomize", folder.toString())
-                .redirectError(Redirect.INHERIT).start();
+        return printedByKubectl("kustomize", folder.toString());
+    }
+
+    static Manifests printedByKubectl(String... arguments) throws IOException, InterruptedException {
+        ProcessBuilder command = new ProcessBuilder(Programs.find("kubectl").toString()).redirectError(Redirect.INHERIT);
+        command.command().addAll(List.of(arguments));
+        Process kubectl = command.start();
         String yaml = new String(kubectl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (kubectl.waitFor() != 0) {
-            throw new IOException("kubectl kustomize " + folder + " failed");
+            throw new IOException(command.command() + " failed");
         }
         return parse(yaml);
     }

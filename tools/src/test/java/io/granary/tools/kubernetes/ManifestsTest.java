@@ -126,6 +126,19 @@ class ManifestsTest {
                         .contains(container.getEnv().getFirst()));
     }
 
+    @Test
+    void theRolloutJobHasTheImageAndCredentialsOfThePodsButNotTheirVolumeOrLabel() throws IOException, InterruptedException {
+        PodTemplateSpec job = Manifests.printedByKubectl("annotate", "--local", "--filename=" + FOLDER.resolve("statefulset.yaml"), "a=b",
+                "--output=jsonpath-file=" + FOLDER.resolve("rollout-job.jsonpath")).all(Job.class).getFirst().getSpec().getTemplate();
+        Container own = job.getSpec().getContainers().getFirst();
+
+        assertThat(own.getImage()).isEqualTo(container.getImage());
+        assertThat(own.getEnv()).isEqualTo(container.getEnv());
+        assertThat(own.getVolumeMounts()).extracting(VolumeMount::getName).containsExactly("configuration", "certificate")
+                .isEqualTo(job.getSpec().getVolumes().stream().map(Volume::getName).toList());
+        assertThat(job.getMetadata().getLabels().entrySet()).doesNotContainAnyElementsOf(pod.getMetadata().getLabels().entrySet());
+    }
+
     /** kubectl chooses the namespace after the files are rendered. */
     @ParameterizedTest
     @ValueSource(strings = {"kubernetes", "three-nodes"})

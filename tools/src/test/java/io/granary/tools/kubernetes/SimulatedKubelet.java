@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The kubelets of all machines. They start each pod that the scheduler has placed, report its readiness, and end it when it is deleted.
@@ -32,7 +33,7 @@ final class SimulatedKubelet implements AutoCloseable {
     private final Queue<Exception> failures = new ConcurrentLinkedQueue<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile boolean toleratesCrashes;
-    private volatile String lastJobOutput = "";
+    private volatile @Nullable RunningProgram lastJob;
 
     SimulatedKubelet(SimulatedPod.Surroundings surroundings) {
         this.surroundings = surroundings;
@@ -88,13 +89,13 @@ final class SimulatedKubelet implements AutoCloseable {
 
     /** The API server itself removes a pod that is deleted after its end. */
     private void finishJob(SimulatedPod pod, String uid) throws IOException {
+        lastJob = pod.program();
         Process process = pod.program().process();
         while (process.isAlive() && !deletedUids.contains(uid)) {
             Deadline.pause(POLL_MS);
         }
         pod.close();
-        lastJobOutput = pod.program().printed();
-        System.out.print(pod.name() + " has ended with status " + process.exitValue() + "\n" + lastJobOutput.indent(4));
+        System.out.print(pod.name() + " has ended with status " + process.exitValue() + "\n" + pod.program().printed().indent(4));
         report(pod, process.exitValue() == 0 ? "Succeeded" : "Failed", false);
         if (deletedUids.contains(uid)) {
             remove(pod);
@@ -136,8 +137,10 @@ final class SimulatedKubelet implements AutoCloseable {
         toleratesCrashes = tolerated;
     }
 
-    String lastJobOutput() {
-        return lastJobOutput;
+    /** What the Job that started last has printed so far. {@code kubectl logs} would need a real kubelet. */
+    String lastJobOutput() throws IOException {
+        RunningProgram job = lastJob;
+        return job == null ? "" : job.printed();
     }
 
     /** The running pods of all StatefulSets. */

@@ -193,7 +193,7 @@ final class SimulatedPod implements AutoCloseable {
             case "metadata.name" -> name();
             case "metadata.namespace" -> pod.getMetadata().getNamespace();
             case "spec.nodeName" -> machine();
-            case "status.podIP" -> address;
+            case "status.podIP" -> address == null ? "" : address;
             case "metadata.labels['" + Kubernetes.ZONE_LABEL + "']" ->
                     pod.getMetadata().getLabels().getOrDefault(Kubernetes.ZONE_LABEL, "");
             default -> throw new IllegalArgumentException("unknown field " + source.getFieldRef().getFieldPath());
