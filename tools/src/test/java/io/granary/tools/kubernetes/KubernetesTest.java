@@ -237,6 +237,28 @@ class KubernetesTest {
         }
     }
 
+    /** A killed Helm cannot record a failure, so its revision stays pending. */
+    @Test
+    void aKilledUpgradeResumes() throws IOException {
+        shop.install("shape=three-nodes");
+        List<SimulatedPod> before = shop.pods();
+        String values = "shards=2,replicasEach=1,directives.timeout=3600";
+        try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
+            pods.fill(LIGHTLY_FILLED);
+            pods.take("Helm is killed after the first restart, and runs again", () -> {
+                try (RunningProgram _ = kubernetes.startHelm("upgrade", "shop", Chart.DIRECTORY, "--reuse-values", "--set=" + values)) {
+                    await().atMost(Duration.ofSeconds(2 * SECONDS_MAX)).until(() -> !shop.pods().containsAll(before));
+                }
+                assertThatIOException().isThrownBy(() -> shop.upgrade(values)).withMessageContaining("another operation");
+                kubernetes.kubectl("delete", "secret", "--selector=owner=helm,name=shop,status=pending-upgrade");
+                shop.upgrade(values);
+            });
+            assertThat(shop.pods()).doesNotContainAnyElementsOf(before);
+            assertThat(shop.test()).contains("2 primaries, 2 replicas");
+            pods.verify();
+        }
+    }
+
     /** @param kept the number of pods that run throughout */
     private void assertRollsBack(int kept, String values) throws IOException {
         List<SimulatedPod> before = shop.pods();
