@@ -61,6 +61,7 @@ class KubernetesTest {
     }
 
     @Test
+    @Tag("release")
     void theApiServerAcceptsEachShapeWithAllOptions() throws IOException {
         for (String shape : List.of("cache", "three-nodes", "sharded")) {
             String objects = kubernetes.helm("template", shape, Chart.DIRECTORY, Chart.ALL_OPTIONS, "--set=shape=" + shape);
@@ -143,6 +144,7 @@ class KubernetesTest {
 
     /** The owner of this release has permissions only in its namespace. */
     @Test
+    @Tag("release")
     void aReleaseOfTheLastChartUpgradesAndScales() throws IOException {
         shop.installReleased("replicasEach=3,scaleGuard=false,fullnameOverride=" + shop.statefulSet());
         String oldVersion = shop.pods().getFirst().info("server").version();
@@ -297,6 +299,7 @@ class KubernetesTest {
     }
 
     @Test
+    @Tag("release")
     void theManifestsOfTheLastReleaseAreAdoptedAndUpgraded() throws IOException {
         String objects = kubernetes.kubectl("kustomize", Programs.installed("released/deploy/three-nodes").toString());
         Path file = Files.writeString(folder.resolve("released.yaml"), objects.replace("granary:local", "granary:released"));

@@ -86,6 +86,7 @@ class KustomizeTest {
 
     /** The manifests do not mention the promise. */
     @Test
+    @Tag("release")
     void theClusterHasThePromiseAndARolloutKeepsIt() throws IOException {
         kubernetes.start(false);
         try (PodsUnderLoad pods = applyUnderLoad()) {
