@@ -186,7 +186,7 @@ public final class ClientSums {
             }
         }
 
-        /** Counts and returns the bytes that the socket has not taken. Few do not count, because io_uring takes none at once. */
+        /** Counts and returns the bytes that the socket has not taken. Up to {@code FREE_REPLY_BYTES} do not count. */
         long countOutput() {
             long waiting = session.outputBytes();
             long bytes = waiting > ClientSession.FREE_REPLY_BYTES && session.follower() == null ? waiting : 0;

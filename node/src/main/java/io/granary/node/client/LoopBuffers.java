@@ -16,10 +16,6 @@ import org.jspecify.annotations.Nullable;
  * The buffers of an event loop. All its connections read into the same input buffer and write their replies into the same
  * reply buffer, one connection after the other. Each read is consumed before the next one begins, so no read allocates memory.
  * A connection copies bytes that it cannot use yet into its own {@link InputBuffer}, and reads the rest of a large request there.
- *
- * <p>A transport with several reads under way at once (io_uring) must not use the shared input buffer. It reads into its own
- * buffers, which are copied into the shared one, one by one. It also sends replies later, so short replies are copied: the event loop
- * would need another reply buffer for each connection.
  */
 public final class LoopBuffers implements AutoCloseable {
 
@@ -41,7 +37,6 @@ public final class LoopBuffers implements AutoCloseable {
     private static final long SENT_BYTES_PER_CHECK = 1 << 20;
 
     private final ByteBufAllocator allocator;
-    private final boolean sendsLater;
     private final ByteBuf input;
     private final MemorySegment inputSegment;
     private final ReplyBuffer replies;
@@ -57,13 +52,7 @@ public final class LoopBuffers implements AutoCloseable {
     private @Nullable GatheredReplies gathered;
 
     public LoopBuffers(ByteBufAllocator allocator) {
-        this(allocator, false);
-    }
-
-    /** @param sendsLater whether sockets take no replies until the event loop has ended its turn */
-    public LoopBuffers(ByteBufAllocator allocator, boolean sendsLater) {
         this.allocator = allocator;
-        this.sendsLater = sendsLater;
         input = allocator.directBuffer(READ_BYTES, READ_BYTES);
         inputSegment = MemorySegment.ofBuffer(input.nioBuffer(0, READ_BYTES));
         replies = new ReplyBuffer(allocator);
@@ -135,10 +124,6 @@ public final class LoopBuffers implements AutoCloseable {
             gathered = new GatheredReplies(allocator);
         }
         return gathered;
-    }
-
-    boolean sendsLater() {
-        return sendsLater;
     }
 
     public ByteBufAllocator allocator() {

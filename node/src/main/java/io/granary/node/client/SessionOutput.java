@@ -41,8 +41,6 @@ final class SessionOutput {
     private final GatheredReplies.@Nullable Outlet outlet;
     private final Consumer<ByteBuf> toChannel;
     private final Consumer<ByteBuf> toChannelCopied;
-    /** Replies are copied if more bytes than this wait for the client. */
-    private final long copiedBehindBytes;
     /** The waiting bytes at the last call of {@link #isRead}. */
     private long seenBytes;
     /** When the output exceeded the soft limit, as a monotonic time in nanoseconds; 0 while it does not. */
@@ -57,7 +55,6 @@ final class SessionOutput {
         this.context = context;
         this.buffers = buffers;
         outlet = GatheredReplies.outletOf(context);
-        copiedBehindBytes = buffers.sendsLater() ? -1 : 0;
         toChannel = this::write;
         toChannelCopied = chunk -> {
             int length = chunk.readableBytes();
@@ -87,7 +84,7 @@ final class SessionOutput {
             return;
         }
         // Many short replies that wait would each occupy a large chunk.
-        replies.drain(replies.size() <= COPIED_REPLY_BYTES && waitingBytes() > copiedBehindBytes ? toChannelCopied : toChannel);
+        replies.drain(replies.size() <= COPIED_REPLY_BYTES && waitingBytes() > 0 ? toChannelCopied : toChannel);
         context.flush();
     }
 

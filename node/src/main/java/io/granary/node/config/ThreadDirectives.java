@@ -15,7 +15,7 @@ final class ThreadDirectives {
                             + "the default is 1, because several event loops can reorder commands from different "
                             + "connections.").fixed().effective(),
             choice("io-transport", "auto",
-                    "The kernel interface for socket I/O (Granary).", "auto", "epoll", "io_uring", "nio")
+                    "The kernel interface for socket I/O (Granary).", "auto", "epoll", "nio")
                     .fixed().effective(),
             flag("rehearsal", true,
                     "Enables JIT warm-up for up to 30 seconds after startup. `no` also stops a running warm-up. The "

@@ -292,7 +292,7 @@ public final class ClientListener implements AutoCloseable {
     }
 
     private ServerBootstrap bootstrap(boolean secured, int server, boolean replica) {
-        return loops.transport().configure(acceptors.bootstrap(server >= 0 ? loops.standalone(server) : loops.group()))
+        return acceptors.bootstrap(server >= 0 ? loops.standalone(server) : loops.group())
                 .handler(new Acceptance(registry, young, id, log, server < 0 && !secured && loops.transport() == Transport.EPOLL))
                 .childOption(ChannelOption.ALLOCATOR, loops.allocator())
                 .childHandler(new ChannelInitializer<>() {

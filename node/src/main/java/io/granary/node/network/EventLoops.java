@@ -94,7 +94,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     private void add(EventExecutor executor, Dispatchers dispatchers, Supplier<RandomGenerator> randoms) {
-        LoopBuffers buffers = new LoopBuffers(allocator, transport.isAsynchronous());
+        LoopBuffers buffers = new LoopBuffers(allocator);
         Dispatcher dispatcher = dispatchers.make(buffers, randoms.get());
         statistics.add(dispatcher.statistics());
         loops.put(executor, new Loop(dispatcher, buffers));
@@ -117,9 +117,9 @@ public final class EventLoops implements AutoCloseable {
         return session;
     }
 
-    /** The buffers for the reads of a connection. With TLS, and if the transport reads ahead, it cannot share those of its event loop. */
+    /** The buffers for the reads of a connection. With TLS, it cannot share those of its event loop. */
     RecvByteBufAllocator buffers(EventLoop eventLoop, boolean secured, @Nullable ClientSession session) {
-        return secured || transport.isAsynchronous() ? LoopBuffers.separate() : of(eventLoop).buffers().shared(session);
+        return secured ? LoopBuffers.separate() : of(eventLoop).buffers().shared(session);
     }
 
     /** What belongs to one of these event loops. */

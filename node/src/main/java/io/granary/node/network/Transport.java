@@ -3,7 +3,6 @@ package io.granary.node.network;
 import io.granary.node.client.ClientSession;
 import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.EpollHandler;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -23,9 +22,6 @@ import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.UnixChannelOption;
-import io.netty.channel.uring.IoUring;
-import io.netty.channel.uring.IoUringServerSocketChannel;
-import io.netty.channel.uring.IoUringSocketChannel;
 import java.net.StandardSocketOptions;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 /** The way to the system's sockets: {@code io-transport}. */
 public enum Transport {
     EPOLL,
-    IO_URING,
     KQUEUE,
     NIO;
 
@@ -47,7 +42,6 @@ public enum Transport {
     public static Transport of(String word) {
         Transport wanted = switch (word) {
             case "epoll" -> EPOLL;
-            case "io_uring" -> IO_URING;
             case "nio" -> NIO;
             default -> EPOLL.isAvailable() ? EPOLL : KQUEUE.isAvailable() ? KQUEUE : NIO;
         };
@@ -81,25 +75,15 @@ public enum Transport {
     private boolean isAvailable() {
         return switch (this) {
             case EPOLL -> Epoll.isAvailable();
-            case IO_URING -> IoUring.isAvailable();
             // The image for Linux does not have these classes.
             case KQUEUE -> MAC && KQueue.isAvailable();
             case NIO -> true;
         };
     }
 
-    /**
-     * Whether the kernel reads and writes while the event loop does other work. Then a read occupies its buffer long before data arrives,
-     * and a reply until the event loop has ended its turn.
-     */
-    boolean isAsynchronous() {
-        return this == IO_URING;
-    }
-
     EventLoopGroup eventLoops(int count, ThreadFactory threads) {
         return switch (this) {
             case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new, Transport::hungUp));
-            case IO_URING -> eventLoops(count, threads, BufferRing.ioHandlerFactory());
             case KQUEUE -> eventLoops(count, threads, KQueueIoHandler.newFactory());
             case NIO -> ClosingEventLoops.nio(count, threads);
         };
@@ -113,11 +97,6 @@ public enum Transport {
         return connection.pipeline().last() instanceof ClientSession session && session.hungUp();
     }
 
-    /** Sets what the connections of clients need with this transport. */
-    ServerBootstrap configure(ServerBootstrap clients) {
-        return this == IO_URING ? BufferRing.configure(clients) : clients;
-    }
-
     /** SO_REUSEPORT. Each kind of socket ignores the option of the other kind. */
     ChannelOption<Boolean> sharedPort() {
         return this == NIO ? NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT) : UnixChannelOption.SO_REUSEPORT;
@@ -126,7 +105,6 @@ public enum Transport {
     Class<? extends ServerChannel> serverChannel() {
         return switch (this) {
             case EPOLL -> EpollServerSocketChannel.class;
-            case IO_URING -> IoUringServerSocketChannel.class;
             case KQUEUE -> KQueueServerSocketChannel.class;
             case NIO -> NioServerSocketChannel.class;
         };
@@ -135,7 +113,6 @@ public enum Transport {
     Class<? extends SocketChannel> socketChannel() {
         return switch (this) {
             case EPOLL -> EpollSocketChannel.class;
-            case IO_URING -> IoUringSocketChannel.class;
             case KQUEUE -> KQueueSocketChannel.class;
             case NIO -> NioSocketChannel.class;
         };
@@ -146,7 +123,7 @@ public enum Transport {
         return switch (this) {
             case EPOLL -> EpollServerDomainSocketChannel.class;
             case KQUEUE -> KQueueServerDomainSocketChannel.class;
-            case IO_URING, NIO -> null;
+            case NIO -> null;
         };
     }
 

@@ -44,15 +44,11 @@ public final class ClosingEventLoops extends MultiThreadIoEventLoopGroup {
         return new ClosingEventLoops(count, threads, NioIoHandler.newFactory());
     }
 
-    /** An event loop whose transport may run its tasks ({@link UringHandler}). It reports the faults of scheduled tasks. */
-    final class Loop extends SingleThreadIoEventLoop {
+    /** An event loop that reports the faults of scheduled tasks. */
+    private final class Loop extends SingleThreadIoEventLoop {
 
         private Loop(Executor threads, IoHandlerFactory transport) {
             super(ClosingEventLoops.this, threads, transport);
-        }
-
-        void runTasks(long nanosMax) {
-            runAllTasks(nanosMax);
         }
 
         @Override

@@ -26,17 +26,18 @@ import java.util.function.Predicate;
  * <p>Closing a socket takes tens of microseconds, and thousands of clients may hang up at once. So a turn handles only a few hang-ups, and
  * the other clients are served in between. Epoll is level-triggered, so it reports the remaining hang-ups again.
  */
-public final class EpollHandler extends ForwardingHandler {
+public final class EpollHandler implements IoHandler {
 
     private static final int HANG_UPS_PER_TURN = 64;
 
+    private final IoHandler netty;
     private final Predicate<Channel> mayCloseLater;
     /** How many more hang-ups this turn handles. */
     private int hangUpsLeft;
     private int newSockets;
 
     private EpollHandler(IoHandler epoll, Predicate<Channel> mayCloseLater) {
-        super(epoll);
+        this.netty = epoll;
         this.mayCloseLater = mayCloseLater;
     }
 
@@ -143,5 +144,30 @@ public final class EpollHandler extends ForwardingHandler {
     public IoRegistration register(IoHandle socket) throws Exception {
         newSockets++;
         return new Registration((EpollIoHandle) socket);
+    }
+
+    @Override
+    public void initialize() {
+        netty.initialize();
+    }
+
+    @Override
+    public void prepareToDestroy() {
+        netty.prepareToDestroy();
+    }
+
+    @Override
+    public void destroy() {
+        netty.destroy();
+    }
+
+    @Override
+    public void wakeup() {
+        netty.wakeup();
+    }
+
+    @Override
+    public boolean isCompatible(Class<? extends IoHandle> type) {
+        return netty.isCompatible(type);
     }
 }

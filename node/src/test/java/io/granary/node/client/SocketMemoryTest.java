@@ -16,8 +16,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The connections of a nearly full node in a cgroup v2, which pays for the real bytes in their sockets. */
 @Tag("system")
@@ -75,10 +73,9 @@ class SocketMemoryTest {
         crowd.forEach(Connection::reset);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"epoll", "io_uring"})
-    void stalledSubscribersAreClosedAndOtherClientsServed(String transport) {
-        try (TestNode node = TestNode.startMeasured(cgroup, "--io-transport", transport); Connection client = node.connect();
+    @Test
+    void stalledSubscribersAreClosedAndOtherClientsServed() {
+        try (TestNode node = TestNode.startMeasured(cgroup, "--io-transport", "epoll"); Connection client = node.connect();
                 Connection reader = node.connect()) {
             cgroup.port = node.port();
             reader.ask("SUBSCRIBE", "news");

@@ -2,6 +2,7 @@ package io.granary.node.network;
 
 import static io.granary.slots.kit.Timeouts.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
@@ -10,7 +11,6 @@ import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.kit.Connection;
-import io.netty.channel.uring.IoUring;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -45,13 +45,10 @@ class TransportTest {
         clientsGetTheirOwnBytesBack("epoll");
     }
 
-    /** Many containers forbid io_uring. */
     @Test
-    @Tag("system")
-    @EnabledOnOs(OS.LINUX)
-    void ioUring() {
-        IoUring.ensureAvailability();
-        clientsGetTheirOwnBytesBack("io_uring");
+    void anotherTransportIsRefusedWithTheChoices() {
+        assertThatThrownBy(() -> TestNode.start("--io-transport", "io_uring").close())
+                .hasStackTraceContaining("argument(s) must be one of the following: auto, epoll, nio");
     }
 
     private static void clientsGetTheirOwnBytesBack(String word) {
