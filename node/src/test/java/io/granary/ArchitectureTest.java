@@ -28,6 +28,8 @@ import io.granary.modules.DataCommands;
 import io.granary.modules.DataTypes;
 import io.granary.modules.LoadPartsCommand;
 import io.granary.node.Node;
+import io.granary.node.dispatch.DispatchServices;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
@@ -133,12 +135,20 @@ class ArchitectureTest {
         assertThat(imports.cycle()).isEmpty();
     }
 
-    /** EXEC, scripts, blocked clients and sockets stand above the code that runs commands. It reaches them through interfaces. */
+    /** EXEC, scripts, blocked clients, replay and sockets stand above the code that runs commands. It reaches them through interfaces. */
     @Test
     void whatRunsCommandsKnowsNothingAboveIt() {
         check(noClasses().that(inNode("dispatch", "condition", "routing", "changes"))
-                .should().dependOnClassesThat(inNode("commands", "scripting", "waiting", "network")));
+                .should().dependOnClassesThat(inNode("commands", "scripting", "waiting", "replay", "network")));
         check(noClasses().that(inNode("condition", "routing", "changes", "client")).should().dependOnClassesThat(inNode("dispatch")));
+    }
+
+    /** A command's body gets a {@code NodeCall}, which can run other commands of the table, so one small cycle remains. */
+    @Test
+    void noCycleOnTheExecutionPathHasMoreThanTenClasses() {
+        ClassDependencies dependencies = new ClassDependencies(granary.that(inNode("dispatch", "replay")));
+        assertThat(dependencies.cycleOf(NodeCall.class.getName())).contains(DispatchServices.class.getName());
+        assertThat(dependencies.largestCycle()).hasSizeLessThanOrEqualTo(10);
     }
 
     /** The rest of a node sees only {@code NodeFeature}. */

@@ -31,6 +31,7 @@ class VocabularyTest {
             "node/src/main/java/io/granary/node/cluster",
             "node/src/main/java/io/granary/node/dispatch",
             "node/src/main/java/io/granary/node/features/following",
+            "node/src/main/java/io/granary/node/replay",
             "node/src/main/java/io/granary/node/replication");
 
     private static final Map<String, String> USUAL_TERMS = Map.ofEntries(

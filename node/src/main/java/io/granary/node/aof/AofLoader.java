@@ -1,10 +1,10 @@
 package io.granary.node.aof;
 
-import io.granary.node.dispatch.StreamException;
-import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
+import io.granary.node.replay.StreamException;
+import io.granary.node.replay.StreamFollower;
 import io.granary.node.replication.CommitNotice;
 import io.granary.node.replication.Replication;
 import io.granary.node.snapshot.LoadNotice;

@@ -3,9 +3,9 @@ package io.granary.node.aof;
 import io.granary.node.changes.Propagation;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.Restriction;
-import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
+import io.granary.node.replay.StreamFollower;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.function.Function;
 

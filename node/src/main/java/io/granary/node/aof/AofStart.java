@@ -1,9 +1,9 @@
 package io.granary.node.aof;
 
-import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
+import io.granary.node.replay.StreamFollower;
 import io.granary.node.replication.Replication;
 import io.granary.node.snapshot.DataLock;
 import io.granary.node.snapshot.FileMark;

@@ -45,18 +45,6 @@ final class Admission {
     private static final Set<String> FOR_SUBSCRIBERS = Set.of(
             "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE", "PING", "QUIT", "RESET");
 
-    /** The commands that run at once inside a transaction. All others are queued. */
-    private static final Set<String> RUN_INSIDE_MULTI = Set.of("EXEC", "DISCARD", "MULTI", "WATCH", "QUIT", "RESET");
-
-    /** The flags of a command that writes to the whole keyspace. Such a command has both. */
-    static final long WHOLE_WRITE = CommandFlag.WRITE.bit() | CommandFlag.WHOLE_KEYSPACE.bit();
-
-    /** Commands that may change data have one of these. They are replicated, and a pause of writes holds them back. */
-    static final long WRITES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
-
-    /** Commands that read or write data have one of these. */
-    static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
-
     /** The pause between two eviction steps of a write that waits for memory. */
     private static final long EVICTION_PAUSE_NANOS = 5_000_000;
 
@@ -119,15 +107,6 @@ final class Admission {
         return command.group() == Group.SCRIPTING ? NodeCondition.NO_KEYS : caller.standaloneServer();
     }
 
-    /** Whether the command runs at once, even inside a transaction. */
-    static boolean runsInsideMulti(Command<?> command) {
-        return (command.flagBits() & FOR_DATA) == 0 && RUN_INSIDE_MULTI.contains(command.name());
-    }
-
-    static boolean isExec(@Nullable Command<?> command) {
-        return command != null && command.group() == Group.TRANSACTIONS && command.name().equals("EXEC");
-    }
-
     /**
      * Whether nothing is in the way of a unit of an unrestricted client. {@link Execution} still checks the slot and the role. This method
      * takes no lock, so the event loop may keep the locks of earlier commands.
@@ -147,7 +126,8 @@ final class Admission {
 
     /** The first test is the only one for a read that is not linearizable. */
     private boolean awaitsLease(long flags) {
-        return (flags & condition.restrictedFlags()) != 0 && (needsLease(flags, condition.replica()) || readsWithLease(flags));
+        return (flags & condition.restrictedFlags()) != 0
+                && (CommandTraits.needsLease(flags, condition.replica()) || readsWithLease(flags));
     }
 
     private boolean hasFreeMemory(ClientSession session, Unit unit) {
@@ -170,7 +150,7 @@ final class Admission {
 
     /** The decision on a request that nothing restricts. */
     static Verdict accept(ClientSession session, Command<?> command) {
-        return session.transaction().open() && !runsInsideMulti(command) ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
+        return session.transaction().open() && !CommandTraits.runsInsideMulti(command) ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
     }
 
     /**
@@ -284,18 +264,18 @@ final class Admission {
      * again.
      */
     private boolean isFlushWithoutLease(ClientSession session, Unit unit) {
-        return !session.standalone() && isFlush(unit.command()) && !services.lease().holds(services.clock().nanos())
+        return !session.standalone() && CommandTraits.isFlush(unit.command()) && !services.lease().holds(services.clock().nanos())
                 && services.hasNoSuccessor();
     }
 
     private @Nullable Verdict checkLease(ClientSession session, Unit unit) {
         WriteLease lease = services.lease();
-        boolean writes = needsLease(unit.flags(), condition.replica());
+        boolean writes = CommandTraits.needsLease(unit.flags(), condition.replica());
         if (!(writes || readsWithLease(unit.flags())) || lease.holds(services.clock().nanos())) {
             return null;
         }
         if (lease.abandoned()) {
-            boolean isFinal = needsNoLease(unit.command().flagBits()) && services.hasNoSuccessor();
+            boolean isFinal = CommandTraits.needsNoLease(unit.command().flagBits()) && services.hasNoSuccessor();
             return isFinal ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
         }
         return (writes ? lease.suspends(session) : lease.suspendsRead(session)) ? Verdict.Wait.FOR_RESUME : null;
@@ -312,28 +292,6 @@ final class Admission {
                 yield Verdict.Wait.FOR_RESUME;
             }
         };
-    }
-
-    /**
-     * Whether a write runs without the lease if no replica could undo it. Commands that remove all data do, because operators use them to
-     * take a cluster apart. Redis asks for no majority either if a command names no key.
-     */
-    static boolean needsNoLease(long flagBits) {
-        return (flagBits & WHOLE_WRITE) == WHOLE_WRITE;
-    }
-
-    /** Whether a command is FLUSHALL or FLUSHDB. Without the lease, only these two need no write quorum either. */
-    static boolean isFlush(Command<?> command) {
-        return needsNoLease(command.flagBits()) && (command.name().equals("FLUSHALL") || command.name().equals("FLUSHDB"));
-    }
-
-    /**
-     * Whether the reply to a command with these flags waits for the lease: all writes, but no messages, which change no data. A script may
-     * write, but not on a replica.
-     */
-    static boolean needsLease(long flags, boolean replica) {
-        return (flags & CommandFlag.WRITE.bit()) != 0
-                || !replica && (flags & (CommandFlag.MAY_REPLICATE.bit() | CommandFlag.PUBSUB.bit())) == CommandFlag.MAY_REPLICATE.bit();
     }
 
     /**
@@ -428,7 +386,7 @@ final class Admission {
             return here ? null : Route.Down.CLUSTER;
         }
         Command<NodeCall> command = unit.command();
-        if (isExec(command) && !session.transaction().open()) {
+        if (CommandTraits.isExec(command) && !session.transaction().open()) {
             // it only gets an error
             return null;
         }
@@ -438,7 +396,7 @@ final class Admission {
         }
         boolean write = unit.has(CommandFlag.WRITE);
         // A shard channel has no data that could be on another node, and replicas serve shard channels, too.
-        boolean channel = unit.has(CommandFlag.PUBSUB) && (unit.flags() & FOR_DATA) == 0;
+        boolean channel = unit.has(CommandFlag.PUBSUB) && (unit.flags() & CommandTraits.FOR_DATA) == 0;
         boolean asking = session.asking() || command.is(CommandFlag.ASKING);
         boolean local = command.name().equals("MIGRATE") || command.name().equals("CLUSTERSCAN");
         boolean whenDown = channel ? services.shardChannelsWhenDown() : services.readsWhenDown();

@@ -6,7 +6,7 @@ import io.granary.node.system.Clock;
  * The time that the commands of one event loop see. It is read once for each batch, and again after commands that take long.
  * The class also measures the commands: each one is timed from the end of the one before it.
  */
-final class BatchTime {
+public final class BatchTime {
 
     /** The highest age of the time that commands of a batch see, in nanoseconds. */
     private static final long NOW_NANOS_MAX = 1_000_000;
@@ -39,17 +39,17 @@ final class BatchTime {
     }
 
     /** The time that the commands see. */
-    long nowMs() {
+    public long nowMs() {
         return nowMs;
     }
 
     /** When the last call ended, or the batch began: where the time of the next one begins, in monotonic nanoseconds. */
-    long lapNanos() {
+    public long lapNanos() {
         return lapNanos;
     }
 
     /** Ends a lap; returns how long it has taken in nanoseconds. */
-    long lap() {
+    public long lap() {
         long began = lapNanos;
         lapNanos = clock.nanos();
         return lapNanos - began;
@@ -64,7 +64,7 @@ final class BatchTime {
     }
 
     /** Reads the clock again if the batch has run for long. */
-    void refresh() {
+    public void refresh() {
         if (lapNanos - nowReadNanos >= NOW_NANOS_MAX) {
             nowMs = clock.unixMs();
             nowReadNanos = lapNanos;

@@ -41,9 +41,9 @@ final class CallReports {
      * @param errors counts its own errors only
      */
     void ended(Caller caller, Command<NodeCall> command, Request request, boolean replied, long errors, long elapsedNanos, long nowMs) {
-        if (Admission.needsLease(command.flagBits(), services.condition().replica()) && !caller.trusted()
-                && (!Admission.needsNoLease(command.flagBits()) || !services.lease().abandoned())) {
-            answers.acknowledgeWrite(Admission.isFlush(command));
+        if (CommandTraits.needsLease(command.flagBits(), services.condition().replica()) && !caller.trusted()
+                && (!CommandTraits.needsNoLease(command.flagBits()) || !services.lease().abandoned())) {
+            answers.acknowledgeWrite(CommandTraits.isFlush(command));
         }
         int index = command.index();
         LongConsumer waiting = call.takeWaiting();
@@ -105,7 +105,8 @@ final class CallReports {
     /** Reports the end of EXEC. With a quorum, its reply is that to a write even if the queued writes have not run. */
     void transactionEnded(Caller caller, Unit unit) {
         NodeCondition condition = services.condition();
-        if (condition.linearizable() && !caller.trusted() && !unit.isSkipped() && Admission.needsLease(unit.flags(), condition.replica())) {
+        if (condition.linearizable() && !caller.trusted() && !unit.isSkipped()
+                && CommandTraits.needsLease(unit.flags(), condition.replica())) {
             answers.acknowledgeWrite();
         }
     }

@@ -18,10 +18,10 @@ import java.util.function.BooleanSupplier;
  * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-promise} this
  * applies to writes, which read before they change anything, and to reads at a primary.
  *
- * <p>THE RULE. A request waits only for the lease before it runs. After it has run, this class notes where the last change of its keys ends
- * in the replication log. If the request may have read other keys ({@link OwnKeys}), the last change of its slot counts, or of all slots.
- * The {@link ReplyGate} sends the reply when the log is safe up to there, and the lease is valid after that, in the term in which the
- * request began.
+ * <p>THE RULE. A request waits only for the lease before it runs. After it has run, {@link BatchReads} notes where the last change of its
+ * keys ends in the replication log. If the request may have read other keys ({@link OwnKeys}), the last change of its slot counts, or of
+ * all slots. The {@link ReplyGate} sends the reply when the log is safe up to there, and the lease is valid after that, in the term in
+ * which the request began.
  *
  * <p>NO FAILOVER TAKES THE REPLY BACK. A change is in the log before its slot is unlocked, so the offset covers all that the request has
  * seen, also an expiry or an eviction. Enough replicas had this part before the lease ended, so every replica that is elected has it. A
@@ -40,10 +40,6 @@ import java.util.function.BooleanSupplier;
  */
 public final class ConfirmedReads {
 
-    /** The flags of commands that may read data of any slot if they have no keys. */
-    private static final long READS = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit() | CommandFlag.RUNS_SCRIPT.bit();
-    /** The flags of commands that may read other slots than that of their keys. */
-    private static final long ANY_SLOT = CommandFlag.RUNS_SCRIPT.bit() | CommandFlag.TOUCHES_ARBITRARY_KEYS.bit();
     private static final long WITHOUT_LOCKS = CommandFlag.READONLY.bit() | CommandFlag.FAST.bit() | CommandFlag.WHOLE_KEYSPACE.bit();
     private static final long POLL_NANOS = 100_000;
 
@@ -62,44 +58,6 @@ public final class ConfirmedReads {
         this.gate = gate;
         this.condition = condition;
         this.clock = clock;
-    }
-
-    /** Notes what the requests of a batch from {@code from} to before {@code to} have read. Their locks are released. */
-    void note(ReplyBatch answers, RequestBatch batch, int from, int to, OwnKeys keys) {
-        if (!answers.readsWait() && !applies(answers.hasWrites())) {
-            // the settings may change before the replies are sent
-            answers.hadEffect();
-            return;
-        }
-        for (int i = from; i < to; i++) {
-            Unit unit = batch.unit(i);
-            if (!unit.isSkipped()) {
-                note(answers, unit, keys);
-            }
-        }
-    }
-
-    private void note(ReplyBatch answers, Unit unit, OwnKeys keys) {
-        if (!unit.isRepeatable()) {
-            answers.hadEffect();
-        }
-        int slot = unit.slot();
-        if (slot < 0 && (unit.flags() & READS) == 0 && !unit.isTransaction()) {
-            return;
-        }
-        // The watched keys of a transaction may lie in any slot.
-        boolean anySlot = slot < 0 || unit.isTransaction() || (unit.flags() & ANY_SLOT) != 0;
-        long end = endOf(anySlot ? Router.NO_KEYS : slot);
-        if (!anySlot && end > answers.loggedTo() && !gate.isSafe(end) && log.active() && keys.find(unit) && keys.found().count() > 0) {
-            end = log.endOf(slot, keys.found());
-        }
-        answers.read(end);
-        if ((unit.flags() & Admission.WRITES) != 0 && condition.linearizable()) {
-            answers.logged(end);
-        }
-        if ((unit.has(CommandFlag.READONLY) || unit.isTransaction()) && areLinearizable()) {
-            confirm(answers, answers.term(), end);
-        }
     }
 
     /** Whether the replies to writes, or those to reads, wait until what they show is confirmed. */
@@ -146,7 +104,8 @@ public final class ConfirmedReads {
         }
     }
 
-    private void confirm(ReplyBatch answers, int term, long end) {
+    /** Lets the replies wait for the log up to {@code end}, and for the lease in this term. */
+    void confirm(ReplyBatch answers, int term, long end) {
         if (lease.leads() || term != lease.term()) {
             answers.confirm(term, end);
         } else if (!condition.replica()) {

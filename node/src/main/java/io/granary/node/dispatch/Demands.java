@@ -191,7 +191,7 @@ final class Demands {
 
     /** Whether a command changes nothing at all. Searches update indexes and cursors, and a t-digest merges its buffer when it is read. */
     static boolean isPlainRead(@Nullable Command<?> command) {
-        return command != null && command.is(CommandFlag.READONLY) && (command.flagBits() & Admission.WRITES) == 0
+        return command != null && command.is(CommandFlag.READONLY) && (command.flagBits() & CommandTraits.WRITES) == 0
                 && command.group() != Group.SEARCH && command.group() != Group.SCRIPTING && command.group() != Group.TDIGEST;
     }
 

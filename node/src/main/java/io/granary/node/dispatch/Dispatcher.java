@@ -1,12 +1,10 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.changes.UnitLog;
-import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.client.RequestRunner;
-import io.granary.node.client.UnfinishedRequest;
 import io.granary.node.client.WriteLease;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.metrics.LoopStatistics;
@@ -57,8 +55,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private final DispatchServices services;
     private final WriteLease lease;
     private final ReplyBatch answers;
-    private final ConfirmedReads reads;
-    private final OwnKeys ownKeys;
+    private final BatchReads reads;
     private final UnitLog log;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
@@ -71,6 +68,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private final Router router;
     private final RequestBatch batch;
     private final Execution execution;
+    private final TrustedExecution trusted;
     private final BatchTime time;
     private final GuardedRequests guarded;
     private final RepeatedRequests repeated;
@@ -84,8 +82,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private boolean leased;
     /** When the batch began. */
     private long begunNanos;
-    /** The number of requests in the batch whose reads are noted. */
-    private int noted;
     /** The number of requests of the current read that have run. */
     private int requests;
 
@@ -110,8 +106,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.log = services.log();
         this.lease = services.lease();
         this.answers = new ReplyBatch(services.gate(), services.clock());
-        this.reads = services.reads();
-        this.ownKeys = new OwnKeys(services.keyspace());
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.random = random;
@@ -122,9 +116,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.buffers = buffers;
         this.router = new Router();
         this.batch = new RequestBatch(services.keyspace(), services.table(), services.condition(), router);
+        this.reads = new BatchReads(services, batch, answers);
         BlockedOnKeys waits = blockedOnKeys.create(services, statistics, buffers.allocator(), random);
         this.call = new NodeCall(this, services, admission.permissions(), answers, waits, reply, random);
         this.execution = new Execution(services, buffers, answers, call, router, admission, refusals, statistics, waits);
+        this.trusted = new TrustedExecution(services, execution, admission, router, buffers);
         this.time = execution.time();
         this.guarded = new GuardedRequests(this, admission, refusals, time, execution.kept(), reply, replies, services.spills());
         this.repeated = new RepeatedRequests(batch, admission, execution, reply);
@@ -170,15 +166,9 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         execution.waits().announceChanges();
     }
 
-    /** Starts to apply the stream of a primary. The session represents the primary. On this event loop only. */
-    public StreamApplication follow(ClientSession session, StreamFollower follower) {
-        return follow(session, session.decoder(), session.unfinished(), follower);
-    }
-
-    /** Starts to apply a stream for a trusted caller. On the thread of this dispatcher only. */
-    public StreamApplication follow(
-            Caller caller, RequestDecoder decoder, UnfinishedRequest unfinished, StreamFollower follower) {
-        return new StreamApplication(services, buffers, execution, admission, router, caller, decoder, unfinished, follower);
+    /** Runs the units of a primary or a file. It does so on the thread of this dispatcher only. */
+    public TrustedExecution trusted() {
+        return trusted;
     }
 
     // ---- commands inside the running one ----
@@ -190,7 +180,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     @Override
     public void run(CommandQueue queue) {
-        execution.run(call.caller(), queue);
+        execution.run(call.caller(), queue, trusted.queuedRunner());
     }
 
     @Override
@@ -200,7 +190,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         }
     }
 
-    @Override
+    /** Runs the commands that scripts call. */
     public ScriptExecution ofScripts() {
         if (ofScripts == null) {
             LoopBuffers own = new LoopBuffers(buffers.allocator());
@@ -296,7 +286,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     void exemptReadingScripts(Unit unit) {
         if (scripts != null && unit.has(CommandFlag.RUNS_SCRIPT) && services.condition().paused()
                 && services.condition().delays().paused(PausePurpose.OPERATOR)) {
-            unit.applyScriptFlags(scripts, services.table());
+            unit.applyScriptFlags(scripts::declaresNoWrites, services.table());
         }
     }
 
@@ -368,10 +358,10 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             if (batch.count() > 1) {
                 batch.prefetch(session.database());
             }
-            noted = 0;
+            reads.begin();
             int ran = runBatch(session);
             requests += ran;
-            noteReads(ran);
+            reads.noteFirst(ran);
             if (ran < batch.count()) {
                 session.decoder().reset();
                 batch.trim(ran);
@@ -411,7 +401,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** Sends or withholds the replies to the first requests of the batch. */
     private void flush(ClientSession session, int count) {
         execution.kept().release();
-        noteReads(count);
+        reads.noteFirst(count);
         if (log.active()) {
             log.wake();
         }
@@ -454,12 +444,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             session.suspension().letOthersRun();
         }
         return session.mayRun();
-    }
-
-    /** Lets the replies to the first requests of the batch wait for the changes that they show. */
-    private void noteReads(int count) {
-        reads.note(answers, batch, noted, count, ownKeys);
-        noted = count;
     }
 
     /** Runs a request and adds its costs to the statistics of its slot. */

@@ -84,9 +84,6 @@ final class Execution {
     private final Unit inner = new Unit();
     private final Request queued = new Request();
 
-    /** Set while a transaction of a stream runs. */
-    private @Nullable MisplacedWrites ofStream;
-
     Execution(
             DispatchServices services, LoopBuffers buffers, ReplyBatch answers, NodeCall call, Router router,
             Admission admission, Refusals refusals, LoopStatistics statistics, BlockedOnKeys waits) {
@@ -103,7 +100,7 @@ final class Execution {
         this.gate = services.pauseBarrier().gate();
         this.locked = new LockedExecution(services, reply, buffers.replies(), call, refusals, statistics);
         this.kept = new KeptLocks(services.log(), services.faults(), answers, keyspace.stripes() == 1);
-        call.keep(kept);
+        call.gatherIn(kept);
         this.router = router;
         this.waits = waits;
         this.reports = new CallReports(services, statistics, answers, call);
@@ -235,35 +232,13 @@ final class Execution {
         return true;
     }
 
-    /** Runs a unit of a stream, whose locks are held. */
-    void apply(Caller caller, Unit unit, MisplacedWrites misplaced) {
+    /** Runs only the body and the reports of a unit, for a caller that holds the lock of its slot and serves blocked clients itself. */
+    void runBody(Caller caller, Unit unit) {
         long errors = reply.errors();
-        ofStream = unit.isTransaction() ? misplaced : null;
-        try {
-            run(caller, unit);
-        } finally {
-            ofStream = null;
-        }
-        if (hasToRepeat(caller, unit, misplaced, errors)) {
-            run(caller, unit);
-        }
-    }
-
-    /** As {@link #apply}, for a write to one slot while the log is not active. The caller serves blocked clients. */
-    void applyLocked(Caller caller, Unit unit, MisplacedWrites misplaced) {
-        long errors;
-        do {
-            errors = reply.errors();
-            long mark = replies.mark();
-            locked.begin();
-            locked.run(unit, time.nowMs());
-            finish(caller, unit, reply.errors() - errors, mark);
-        } while (hasToRepeat(caller, unit, misplaced, errors));
-        time.refresh();
-    }
-
-    private boolean hasToRepeat(Caller caller, Unit unit, MisplacedWrites misplaced, long errorsBefore) {
-        return !hasChanged() && misplaced.makesWay(unit, caller.database(), reply.errors() == errorsBefore ? null : reply.lastError());
+        long mark = replies.mark();
+        locked.begin();
+        locked.run(unit, time.nowMs());
+        finish(caller, unit, reply.errors() - errors, mark);
     }
 
     /** Runs what a call has left to do without locks. If that fails, the error replaces the reply. */
@@ -387,7 +362,7 @@ final class Execution {
             return Outcome.REDIRECTED;
         }
         outer = unit;
-        if ((unit.flags() & Admission.WRITES) == 0) {
+        if ((unit.flags() & CommandTraits.WRITES) == 0) {
             return readUnlocked(caller, unit);
         }
         gate.enter();
@@ -396,7 +371,7 @@ final class Execution {
             if (allowed != Outcome.RAN) {
                 return allowed;
             }
-            if ((unit.command().flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE) {
+            if ((unit.command().flagBits() & CommandTraits.WHOLE_WRITE) == CommandTraits.WHOLE_WRITE) {
                 return runExclusively(caller, unit);
             }
             runAndServe(unit);
@@ -442,7 +417,7 @@ final class Execution {
      * paused. Then {@link BlockedOnKeys#announceChanges} serves them after the pause.
      */
     private boolean mayServe(Unit unit) {
-        return (unit.flags() & Admission.WRITES) != 0 || !restrictions.state().appliesUnderLock();
+        return (unit.flags() & CommandTraits.WRITES) != 0 || !restrictions.state().appliesUnderLock();
     }
 
     /**
@@ -454,7 +429,7 @@ final class Execution {
             return Outcome.RAN;
         }
         boolean held = slot != NO_HOLD && state.holds(slot);
-        if ((unit.flags() & Admission.WRITES) == 0) {
+        if ((unit.flags() & CommandTraits.WRITES) == 0) {
             // a linearizable read: another node may already accept writes
             return (held || state.isActive(Restriction.FAILOVER)) && !condition.replica() ? Outcome.PAUSED : Outcome.RAN;
         }
@@ -515,24 +490,26 @@ final class Execution {
         time.lapSince(began);
     }
 
-    private void runNext(Caller caller, Command<NodeCall> command, Request request) {
+    /** Runs a command inside the running one. Returns its unit, which is valid until the next such command. */
+    Unit runNext(Caller caller, Command<NodeCall> command, Request request) {
         long mark = replies.mark();
         int slot = keyspace.numbers().areDistributed(caller.database())
                 ? router.slotOf(request, command) : keyspace.numbers().homeSlot(caller.database());
         inner.set(request, command, slot, Unit.hash(keyspace, command, request));
         if (sources != null && !caller.trusted()) {
             try {
-                if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE) {
+                if ((command.flagBits() & CommandTraits.WHOLE_WRITE) == CommandTraits.WHOLE_WRITE) {
                     sources.prepareAll(command, caller.database());
                 } else if (slot >= 0 && sources.concern(command, request, caller.database())) {
                     sources.prepareInside(caller, command, request, keyspace.store(caller.database(), slot), time.nowMs());
                 }
             } catch (CommandException refusal) {
                 refusals.error(refusal.text());
-                return;
+                return inner;
             }
         }
         finish(caller, inner, locked.runInside(inner, time.nowMs()), mark);
+        return inner;
     }
 
     /** Sets whether further changes of the running script are replicated. */
@@ -540,25 +517,22 @@ final class Execution {
         call.replicated(on);
     }
 
-    /** Runs the queued commands of a transaction inside EXEC. */
-    void run(Caller caller, CommandQueue queue) {
+    /**
+     * Runs the queued commands of a transaction inside EXEC.
+     *
+     * @param runner gets each command instead of {@link #runNext}, unless it is null
+     */
+    void run(Caller caller, CommandQueue queue, CommandQueue.@Nullable Visitor<NodeCall> runner) {
         long began = time.lapNanos();
         queue.forEach(services.table(), queued, QueuedCommands.withinMemory(queue, call, (command, request) -> {
             // The rights may have changed since the command was queued.
             CommandException refusal = admission.permissions().refusalInExec(caller, command, request);
-            if (refusal == null) {
-                long errors = reply.errors();
-                long mark = replies.mark();
-                runNext(caller, command, request);
-                if (ofStream != null && hasToRepeat(caller, inner, ofStream, errors)) {
-                    runNext(caller, command, request);
-                }
-                if (ofStream != null) {
-                    // a stream gets no replies, and those of its pops may be as long as the data
-                    replies.rewind(mark);
-                }
-            } else {
+            if (refusal != null) {
                 reply.error(refusal.text());
+            } else if (runner == null) {
+                runNext(caller, command, request);
+            } else {
+                runner.visit(command, request);
             }
         }));
         // The time of EXEC includes all its commands.
@@ -619,7 +593,7 @@ final class Execution {
      */
     private void refreshClockAndSettings(Caller caller, Command<NodeCall> command) {
         time.refresh();
-        if ((command.flagBits() & Admission.FOR_DATA) == 0) {
+        if ((command.flagBits() & CommandTraits.FOR_DATA) == 0) {
             call.begin(caller, settings(caller));
         }
     }

@@ -79,7 +79,7 @@ final class FollowUps {
         }
         sourced = null;
         limited = null;
-        if (completed && call.recording() && (command.flagBits() & Admission.WRITES) != 0) {
+        if (completed && call.recording() && (command.flagBits() & CommandTraits.WRITES) != 0) {
             // What follows comes after the command in the log. For example, a key that its source cannot get is deleted again.
             call.recordChanges();
             call.repeatNothing();

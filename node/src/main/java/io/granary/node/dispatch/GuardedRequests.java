@@ -41,7 +41,7 @@ final class GuardedRequests {
 
     /** Runs, queues or refuses a unit; returns false if it has to wait. */
     boolean run(ClientSession session, Unit unit, boolean leased) {
-        if (Admission.isExec(unit.command())) {
+        if (CommandTraits.isExec(unit.command())) {
             unit.runs(session.transaction().queue());
         }
         boolean clear = admission.isClearForAny(session, unit, leased);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A thread that keeps locks never waits for a lock: it releases all of them first. So no two threads wait for each other, although
  * a pipeline takes its locks in any order.
  */
-final class KeptLocks implements AutoCloseable {
+final class KeptLocks implements ChangeGatherer, AutoCloseable {
 
     /** The most commands for which other event loops may have to wait. */
     private static final int COMMANDS_MAX = 32;
@@ -113,12 +113,12 @@ final class KeptLocks implements AutoCloseable {
 
     /** Whether the time of a command hardly depends on the data. */
     private static boolean isShort(Command<?> command) {
-        return (command.flagBits() & Admission.FOR_DATA) != 0 && !command.is(CommandFlag.BLOCKING)
+        return (command.flagBits() & CommandTraits.FOR_DATA) != 0 && !command.is(CommandFlag.BLOCKING)
                 && (command.is(CommandFlag.FAST) || (command.group() == Group.STRING && command.firstKey() == command.lastKey()));
     }
 
-    /** Keeps the changes of a unit for the log. Returns false if they have to be appended there at once. */
-    boolean gather(Effects unit) {
+    @Override
+    public boolean gather(Effects unit) {
         if (running && caller != null && log.gather(unit, changes)) {
             gathered = true;
             return true;

@@ -107,7 +107,7 @@ final class LockedExecution {
         memory.endInner(command, completed);
         if (call.recording()) {
             record(unit, slot, first, completed);
-            if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE && !call.effects().isEmpty()) {
+            if ((command.flagBits() & CommandTraits.WHOLE_WRITE) == CommandTraits.WHOLE_WRITE && !call.effects().isEmpty()) {
                 call.effects().anySlot();
             }
         }
@@ -148,7 +148,7 @@ final class LockedExecution {
      * @param first the index of the first request in the effects that belongs to this call
      */
     private void record(Unit unit, int slot, int first, boolean completed) {
-        if ((unit.command().flagBits() & Admission.WRITES) == 0) {
+        if ((unit.command().flagBits() & CommandTraits.WRITES) == 0) {
             return;
         }
         if (completed) {

@@ -20,7 +20,4 @@ public interface NestedExecution {
 
     /** Serves the clients that wait for keys which the commands have changed. The locks of the stripes are still held. */
     void serveWaiting(BitSet stripes);
-
-    /** Runs the commands that scripts call. */
-    ScriptExecution ofScripts();
 }

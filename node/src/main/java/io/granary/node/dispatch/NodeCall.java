@@ -46,7 +46,7 @@ public class NodeCall extends SlotCall {
     private final ReplicaExpiries replicaExpiries;
     private final boolean ofScript;
     private final UnitMemory memory;
-    private @Nullable KeptLocks kept;
+    private @Nullable ChangeGatherer gatherer;
     /** Set by {@link #begin}, before any command runs. */
     @SuppressWarnings("NullAway.Init")
     private Caller caller;
@@ -97,8 +97,8 @@ public class NodeCall extends SlotCall {
     }
 
     /** Sets what may append the changes of short commands together. */
-    void keep(KeptLocks locks) {
-        kept = locks;
+    void gatherIn(ChangeGatherer batch) {
+        gatherer = batch;
     }
 
     /** Runs commands inside this call. The command of a woken client has no others inside. */
@@ -488,7 +488,7 @@ public class NodeCall extends SlotCall {
     @Override
     public void endUnitNow() {
         if (!effects().isEmpty()) {
-            if (kept == null || !kept.gather(effects())) {
+            if (gatherer == null || !gatherer.gather(effects())) {
                 long offset = log.append(effects());
                 caller.profile().lastWriteOffset(offset);
                 if (answers != null) {

@@ -36,7 +36,7 @@ final class QueuedCommands implements CommandQueue.Visitor<NodeCall> {
 
     /** Returns a visitor that passes on the commands which may run. It throws the error for EXEC. */
     static CommandQueue.Visitor<NodeCall> withinMemory(CommandQueue queue, NodeCall exec, CommandQueue.Visitor<NodeCall> runner) {
-        return exec.caller().trusted() || (queue.flags() & Admission.WRITES) == 0 ? runner : new QueuedCommands(queue, exec, runner);
+        return exec.caller().trusted() || (queue.flags() & CommandTraits.WRITES) == 0 ? runner : new QueuedCommands(queue, exec, runner);
     }
 
     @Override

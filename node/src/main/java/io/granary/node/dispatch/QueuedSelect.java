@@ -17,7 +17,7 @@ final class QueuedSelect {
     }
 
     /** The database after a command. A SELECT that will fail changes nothing. */
-    static int after(Command<NodeCall> command, Request request, int database, DatabaseNumbers numbers) {
+    static int after(Command<?> command, Request request, int database, DatabaseNumbers numbers) {
         if (command.firstKey() > 0 || !command.name().equals("SELECT")) {
             return database;
         }

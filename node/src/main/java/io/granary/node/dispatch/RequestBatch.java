@@ -28,7 +28,7 @@ import java.lang.foreign.MemorySegment;
  * <p>This is safe only while no request can change how the next one is decoded. So only one request at a time is decoded for a
  * client that has not authenticated or may have to wait. An inline request is decoded only when it is next.
  */
-final class RequestBatch {
+public final class RequestBatch {
     private static final int SIZE = 64;
 
     /**
@@ -74,27 +74,27 @@ final class RequestBatch {
     // ---- what it holds ----
 
     /** The number of complete requests. */
-    int count() {
+    public int count() {
         return count;
     }
 
     /** The end of the last complete request, with the empty lines after it. */
-    int decodedTo() {
+    public int decodedTo() {
         return decodedTo;
     }
 
     /** The unit of a request. It is valid until the next requests are decoded. */
-    Unit unit(int i) {
+    public Unit unit(int i) {
         return units[i];
     }
 
     /** Where the request begins. */
-    int start(int i) {
+    public int start(int i) {
         return starts[i];
     }
 
     /** Where the request ends. */
-    int end(int i) {
+    public int end(int i) {
         return ends[i];
     }
 
@@ -114,7 +114,7 @@ final class RequestBatch {
      * As {@link #fill} for a primary's stream, in which only a change of the database changes how the next request is understood:
      * the database decides in which slot its keys lie.
      */
-    RequestDecoder.Result fillAhead(
+    public RequestDecoder.Result fillAhead(
             Caller caller, RequestDecoder decoder, UnfinishedRequest unfinished, MemorySegment in, int at, int to) {
         return fill(caller, decoder, unfinished, in, at, to, SIZE);
     }
@@ -185,7 +185,7 @@ final class RequestBatch {
     }
 
     /** Prefetches the data that the batch will need. See the class comment. */
-    void prefetch(int database) {
+    public void prefetch(int database) {
         for (int i = 0; i < count; i++) {
             Unit unit = units[i];
             if (unit.slot() >= 0) {
@@ -202,7 +202,7 @@ final class RequestBatch {
     }
 
     /** Trims the requests that were decoded too early, so that the memory of a long one is freed. */
-    void trim(int ran) {
+    public void trim(int ran) {
         for (int i = ran; i < count; i++) {
             requests[i].trim();
         }

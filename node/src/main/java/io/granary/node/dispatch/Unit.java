@@ -9,6 +9,7 @@ import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ public final class Unit {
      * @param newSlot the slot of its keys, as {@link Router#slotOf} returns it
      * @param newHash the hash of its first key, if it has keys
      */
-    void set(Request newRequest, @Nullable Command<NodeCall> newCommand, int newSlot, long newHash) {
+    public void set(Request newRequest, @Nullable Command<NodeCall> newCommand, int newSlot, long newHash) {
         request = newRequest;
         command = newCommand;
         slot = newSlot;
@@ -52,7 +53,7 @@ public final class Unit {
     }
 
     /** The hash of the first key of a request, with which the tables of its slot are searched; 0 if the request has no keys. */
-    static long hash(Keyspace keyspace, Command<?> command, Request request) {
+    public static long hash(Keyspace keyspace, Command<?> command, Request request) {
         int key = command.firstKey();
         return key > 0 && key < request.count()
                 ? keyspace.hash(request.bytes(), request.offset(key), request.length(key)) : 0;
@@ -72,7 +73,7 @@ public final class Unit {
     }
 
     /** Makes this unit a transaction: its command, EXEC, runs the queued commands. Its own keys are those of its conditions. */
-    void runs(CommandQueue queued) {
+    public void runs(CommandQueue queued) {
         queue = queued;
         slot = request.count() > 1 ? Router.join(queued.slot(), slot) : queued.slot();
         flags |= queued.flags();
@@ -81,19 +82,19 @@ public final class Unit {
     }
 
     /** Gives the unit the flags of EVAL_RO if all its commands that could write are scripts with the flag {@code no-writes}. */
-    void applyScriptFlags(SuspendableScripts scripts, CommandTable<NodeCall> table) {
-        boolean[] writes = {queue == null && !scripts.declaresNoWrites(command(), request)};
+    void applyScriptFlags(BiPredicate<Command<?>, Request> declaresNoWrites, CommandTable<NodeCall> table) {
+        boolean[] writes = {queue == null && !declaresNoWrites.test(command(), request)};
         if (queue != null) {
             queue.forEach(table, new Request(), (queued, arguments) ->
-                    writes[0] |= (queued.flagBits() & Admission.WRITES) != 0 && !scripts.declaresNoWrites(queued, arguments));
+                    writes[0] |= (queued.flagBits() & CommandTraits.WRITES) != 0 && !declaresNoWrites.test(queued, arguments));
         }
         if (!writes[0]) {
-            flags = (flags & ~Admission.WRITES) | CommandFlag.READONLY.bit();
+            flags = (flags & ~CommandTraits.WRITES) | CommandFlag.READONLY.bit();
         }
     }
 
     public boolean mayWrite() {
-        return (flags & Admission.WRITES) != 0;
+        return (flags & CommandTraits.WRITES) != 0;
     }
 
     /** Notes that the unit is answered although it has not run: it is refused, redirected or queued. */
@@ -129,7 +130,7 @@ public final class Unit {
     }
 
     /** Whether there is no command of the requested name. */
-    boolean isUnknown() {
+    public boolean isUnknown() {
         return command == null;
     }
 
@@ -139,7 +140,7 @@ public final class Unit {
     }
 
     /** The hash of the first key. It has no meaning if the unit has no keys. */
-    long hash() {
+    public long hash() {
         return hash;
     }
 
@@ -149,7 +150,7 @@ public final class Unit {
     }
 
     /** Whether its command or any queued command has the flag. */
-    boolean has(CommandFlag flag) {
+    public boolean has(CommandFlag flag) {
         return (flags & flag.bit()) != 0;
     }
 
@@ -163,7 +164,7 @@ public final class Unit {
         return queue;
     }
 
-    boolean isTransaction() {
+    public boolean isTransaction() {
         return queue != null;
     }
 
@@ -171,7 +172,7 @@ public final class Unit {
      * Whether the lock of its slot is taken before its body runs. A unit without keys takes the locks that it needs in its body,
      * and so does a transaction, because watched keys may need further locks.
      */
-    boolean locksItsSlot() {
+    public boolean locksItsSlot() {
         return slot >= 0 && queue == null;
     }
 }

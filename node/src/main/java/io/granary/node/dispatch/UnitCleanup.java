@@ -1,8 +1,10 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryConsumer;
 import io.granary.node.process.MemoryPart;
+import io.granary.node.system.Clock;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.keyspace.Keyspace;
@@ -21,18 +23,20 @@ final class UnitCleanup {
     private static final long SNAPSHOT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_NANOS = 20_000;
 
-    private final DispatchServices services;
     private final Keyspace keyspace;
     private final MemoryBudget budget;
+    private final ActiveDefrag defrag;
+    private final Clock clock;
     /** The lowest size of the data's pages since the start of the unit, or since its last check. */
     private long leastPageBytes = Long.MAX_VALUE;
     /** Whether the unit has waited in vain for an aborted snapshot. */
     private boolean snapshotIsStuck;
 
-    UnitCleanup(DispatchServices services) {
-        this.services = services;
-        keyspace = services.keyspace();
-        budget = services.condition().budget();
+    UnitCleanup(Keyspace keyspace, MemoryBudget budget, ActiveDefrag defrag, Clock clock) {
+        this.keyspace = keyspace;
+        this.budget = budget;
+        this.defrag = defrag;
+        this.clock = clock;
     }
 
     void endUnit() {
@@ -51,7 +55,7 @@ final class UnitCleanup {
             if (budget.roomBytes() < 0) {
                 shrinkSnapshot();
                 freeRemoved();
-                services.defrag().workInsideUnit(toleratedBytes(), leastPageBytes);
+                defrag.workInsideUnit(toleratedBytes(), leastPageBytes);
             }
             leastPageBytes = keyspace.memory().pageBytes();
         }
@@ -76,9 +80,9 @@ final class UnitCleanup {
     private void shrinkSnapshot() {
         SnapshotWalk walk = keyspace.runningSnapshot();
         boolean aborted = snapshotIsStuck;
-        long sinceNanos = services.clock().nanos();
+        long sinceNanos = clock.nanos();
         while (walk != null && budget.ledger().bytes(MemoryPart.SNAPSHOT) + walk.retainedStringBytes() > toleratedBytes()) {
-            long nowNanos = services.clock().nanos();
+            long nowNanos = clock.nanos();
             if (walk.help() && aborted) {
                 sinceNanos = nowNanos;
                 snapshotIsStuck = false;

@@ -1,7 +1,9 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.client.Caller;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
+import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.util.HashSet;
@@ -18,14 +20,15 @@ final class UnitKeys {
     private final Set<Long> hashes = new HashSet<>();
     private long bytes;
 
-    UnitKeys(NodeCall call, DispatchServices services) {
-        keyspace = services.keyspace();
-        database = call.caller().database();
-        CommandQueue.Visitor<NodeCall> collector = (command, request) -> command.keys(request, (key, _) -> add(request, key));
-        if (call.caller().transaction().open()) {
-            call.caller().transaction().queue().forEach(services.table(), new Request(), collector);
+    /** @param running the request that runs, which stands for the queued ones if the caller has a transaction */
+    <C> UnitKeys(Keyspace keyspace, CommandTable<C> table, Caller caller, Request running) {
+        this.keyspace = keyspace;
+        database = caller.database();
+        CommandQueue.Visitor<C> collector = (command, request) -> command.keys(request, (key, _) -> add(request, key));
+        if (caller.transaction().open()) {
+            caller.transaction().queue().forEach(table, new Request(), collector);
         } else {
-            collector.visit(Objects.requireNonNull(services.table().find(call.request())), call.request());
+            collector.visit(Objects.requireNonNull(table.find(running)), running);
         }
     }
 
@@ -45,8 +48,8 @@ final class UnitKeys {
         return hashes;
     }
 
-    /** The most memory that a command needs for these keys. */
-    long needBytesMax() {
-        return Forecast.EXPANSION_MAX * bytes;
+    /** The memory usage of these keys. */
+    long bytes() {
+        return bytes;
     }
 }

@@ -117,7 +117,7 @@ public final class UnitMemory extends AllocationGate {
         this.services = services;
         budget = services.condition().budget();
         demands = services.demands();
-        cleanup = new UnitCleanup(services);
+        cleanup = new UnitCleanup(services.keyspace(), budget, services.defrag(), services.clock());
     }
 
     // ---- commands ----
@@ -224,7 +224,7 @@ public final class UnitMemory extends AllocationGate {
 
     void endInner(Command<?> command, boolean completed) {
         // a script tells of its effects by its own commands
-        boolean hasEffect = ofScript != null ? (command.flagBits() & Admission.WRITES) != 0
+        boolean hasEffect = ofScript != null ? (command.flagBits() & CommandTraits.WRITES) != 0
                 : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT) && !STATELESS.contains(command.name());
         if (wrote() || (hasEffect && (completed || running().changes() > 0))) {
             advanceTo(command.is(CommandFlag.WRITE) ? Phase.CHANGED_DATA : Phase.HAD_EFFECT);
@@ -290,8 +290,8 @@ public final class UnitMemory extends AllocationGate {
         long bytes = lackedBytes;
         lackedBytes = 0;
         if (phase == Phase.REPEATABLE && call.changes() == 0 && mayStartOver()) {
-            UnitKeys keys = new UnitKeys(call, services);
-            if (call.session().suspension().awaitMemory(budget.claims(), bytes, keys.needBytesMax(), keys.hashes())) {
+            UnitKeys keys = new UnitKeys(services.keyspace(), services.table(), call.caller(), call.request());
+            if (call.session().suspension().awaitMemory(budget.claims(), bytes, Forecast.EXPANSION_MAX * keys.bytes(), keys.hashes())) {
                 phase = Phase.STARTING_OVER;
             }
         }

@@ -5,7 +5,8 @@
  * that has read the bytes does all of this, so a pipeline stays in order.
  *
  * <p>EXEC, scripts and blocked clients stand above this package. They reach it through {@code NestedExecution},
- * {@code SuspendableScripts} and {@code BlockedOnKeys}. Nothing here does I/O while it holds a lock.
+ * {@code SuspendableScripts} and {@code BlockedOnKeys}. The replay of streams and files stands above it too, and uses
+ * {@code TrustedExecution}. Nothing here does I/O while it holds a lock.
  *
  * <p>Slots share locks in stripes. An event loop waits for a lock no longer than a usual command takes. If a long command holds the
  * lock, only the clients that need the same slot wait, and their event loops serve other clients meanwhile ({@code StripeLock},

@@ -8,13 +8,13 @@ import io.granary.node.client.UnfinishedRequest;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.Dispatchers;
-import io.granary.node.dispatch.ParallelMetrics;
-import io.granary.node.dispatch.ParallelStream;
-import io.granary.node.dispatch.StreamApplication;
-import io.granary.node.dispatch.StreamException;
-import io.granary.node.dispatch.StreamFollower;
-import io.granary.node.dispatch.StreamWorkers;
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.replay.ParallelMetrics;
+import io.granary.node.replay.ParallelStream;
+import io.granary.node.replay.StreamApplication;
+import io.granary.node.replay.StreamException;
+import io.granary.node.replay.StreamFollower;
+import io.granary.node.replay.StreamWorkers;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.memory.Spill;
 import io.netty.buffer.ByteBufAllocator;
@@ -79,7 +79,7 @@ public final class FileClient implements AutoCloseable {
         Dispatcher dispatcher = dispatchers.make(buffers, random.split());
         releases.add(dispatcher::close);
         releases.add(buffers::close);
-        return dispatcher.follow(caller, new RequestDecoder(ClientState.STREAM_LIMITS), new UnfinishedRequest(), follower);
+        return new StreamApplication(dispatcher, caller, new RequestDecoder(ClientState.STREAM_LIMITS), new UnfinishedRequest(), follower);
     }
 
     /** Runs whole commands and whole transactions. The last of them may wait for {@link #flush}. */

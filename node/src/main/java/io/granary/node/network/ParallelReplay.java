@@ -1,7 +1,7 @@
 package io.granary.node.network;
 
-import io.granary.node.dispatch.AppliedStream;
-import io.granary.node.dispatch.StreamException;
+import io.granary.node.replay.AppliedStream;
+import io.granary.node.replay.StreamException;
 import io.granary.resp.Segments;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -6,13 +6,13 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.InputBuffer;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
-import io.granary.node.dispatch.AppliedStream;
 import io.granary.node.dispatch.Dispatcher;
-import io.granary.node.dispatch.ParallelMetrics;
-import io.granary.node.dispatch.ParallelStream;
-import io.granary.node.dispatch.StreamApplication;
-import io.granary.node.dispatch.StreamFollower;
-import io.granary.node.dispatch.StreamWorkers;
+import io.granary.node.replay.AppliedStream;
+import io.granary.node.replay.ParallelMetrics;
+import io.granary.node.replay.ParallelStream;
+import io.granary.node.replay.StreamApplication;
+import io.granary.node.replay.StreamFollower;
+import io.granary.node.replay.StreamWorkers;
 import io.granary.node.system.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -76,14 +76,14 @@ public final class PrimaryConnector {
     private AppliedStream stream(ClientSession session, StreamFollower follower) {
         EventLoops loops = allLoops.get();
         Dispatcher own = loops.dispatcher(session.channel().eventLoop());
-        StreamApplication serial = own.follow(session, follower);
+        StreamApplication serial = new StreamApplication(own, session, follower);
         if (!own.services().keyspace().clustered()) {
             return serial;
         }
         StreamWorkers workers = new StreamWorkers(serial.worker());
         for (EventExecutor other : loops.group()) {
             if (!other.inEventLoop() && workers.count() < StreamWorkers.COUNT_MAX) {
-                workers.add(other, loops.dispatcher((EventLoop) other).follow(session, follower).worker());
+                workers.add(other, new StreamApplication(loops.dispatcher((EventLoop) other), session, follower).worker());
             }
         }
         return workers.count() == 1 ? serial
@@ -114,7 +114,8 @@ public final class PrimaryConnector {
      * @param compressed whether the stream comes from a {@link ConnectionCompressor}
      */
     public void takeOver(ClientSession session, StreamSource source, boolean compressed) {
-        takeOver(session, source, allLoops.get().dispatcher(session.channel().eventLoop()).follow(session, source), compressed);
+        Dispatcher own = allLoops.get().dispatcher(session.channel().eventLoop());
+        takeOver(session, source, new StreamApplication(own, session, source), compressed);
     }
 
     /** As the other method, for a stream that is not one of changes alone. */

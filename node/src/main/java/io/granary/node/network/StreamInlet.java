@@ -1,7 +1,7 @@
 package io.granary.node.network;
 
 import io.granary.node.client.LoopBuffers;
-import io.granary.node.dispatch.StreamException;
+import io.granary.node.replay.StreamException;
 import io.granary.persistence.codec.CodecException;
 import io.granary.persistence.codec.Decompressor;
 import io.granary.persistence.codec.Envelope;

@@ -1,10 +1,10 @@
 package io.granary.node.replication;
 
-import io.granary.node.dispatch.StreamException;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerRefusal;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.SocketReason;
+import io.granary.node.replay.StreamException;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;

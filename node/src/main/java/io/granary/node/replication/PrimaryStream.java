@@ -1,11 +1,11 @@
 package io.granary.node.replication;
 
 import io.granary.gossip.ReplicaPriority;
-import io.granary.node.dispatch.StreamException;
-import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.PrimarySession;
+import io.granary.node.replay.StreamException;
+import io.granary.node.replay.StreamFollower;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.netty.buffer.ByteBuf;

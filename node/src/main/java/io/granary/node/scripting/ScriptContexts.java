@@ -2,9 +2,11 @@ package io.granary.node.scripting;
 
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.config.LongSetting;
+import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.NestedExecution;
 import io.granary.node.dispatch.NodeCall;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ScriptContexts {
 
     private final Map<NestedExecution, ScriptContext> contexts = new ConcurrentHashMap<>();
+    private final Map<NestedExecution, Dispatcher> mainDispatchers = new ConcurrentHashMap<>();
     private final ReserveShares shares = new ReserveShares();
     private final BusyScripts busyScripts;
     private final LongSetting busyThresholdMs;
@@ -38,16 +41,27 @@ final class ScriptContexts {
                 () -> call.deniedCommand("No permissions to kill the script of another user"));
     }
 
-    /** What the scripts share that run inside this call. */
-    ScriptContext of(NodeCall call) {
-        return of(call.nested(), null);
+    /** Registers the main dispatcher of a thread, which cannot suspend a script. Most never run one, so its context is made later. */
+    void register(Dispatcher main) {
+        mainDispatchers.put(main, main);
     }
 
-    /** As the other method. {@code lane} can suspend the scripts; it is null if nothing can. */
-    ScriptContext of(NestedExecution execution, @Nullable ScriptLane lane) {
-        return contexts.computeIfAbsent(execution, _ -> {
-            ScriptCalls calls = new ScriptCalls(execution.ofScripts());
-            return new ScriptContext(calls, new ScriptWatch(calls, busyScripts, busyThresholdMs, lane));
-        });
+    /** Registers the dispatcher of a lane, which can suspend its scripts. */
+    void register(Dispatcher own, ScriptLane lane) {
+        contexts.put(own, create(own, lane));
+    }
+
+    void unregister(Dispatcher main) {
+        mainDispatchers.remove(main);
+    }
+
+    /** What the scripts share that run inside this call. */
+    ScriptContext of(NodeCall call) {
+        return contexts.computeIfAbsent(call.nested(), main -> create(Objects.requireNonNull(mainDispatchers.get(main)), null));
+    }
+
+    private ScriptContext create(Dispatcher dispatcher, @Nullable ScriptLane lane) {
+        ScriptCalls calls = new ScriptCalls(dispatcher.ofScripts());
+        return new ScriptContext(calls, new ScriptWatch(calls, busyScripts, busyThresholdMs, lane));
     }
 }

@@ -60,7 +60,7 @@ final class ScriptLane {
         this.buffers = buffers;
         this.busyScripts = contexts.busyScripts();
         this.own = new Dispatcher(main, buffers);
-        contexts.of(own, this);
+        contexts.register(own, this);
     }
 
     /** One command. */

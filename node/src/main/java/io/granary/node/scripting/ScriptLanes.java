@@ -41,6 +41,7 @@ final class ScriptLanes implements SuspendableScripts {
         this.main = main;
         this.buffers = buffers;
         releaseShare = contexts.shares()::release;
+        contexts.register(main);
     }
 
     @Override
@@ -160,6 +161,7 @@ final class ScriptLanes implements SuspendableScripts {
 
     @Override
     public void close() {
+        contexts.unregister(main);
         lanes.forEach(ScriptLane::close);
     }
 }

@@ -1,6 +1,6 @@
 package io.granary.node.slotmigration;
 
-import io.granary.node.dispatch.StreamException;
+import io.granary.node.replay.StreamException;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Arguments;

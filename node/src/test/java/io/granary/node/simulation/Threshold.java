@@ -41,7 +41,7 @@ public enum Threshold {
     /** A replica sends an unsolicited acknowledgement. */
     UNASKED_ACKNOWLEDGEMENT("node/replication/PrimaryStream.apply", "PROGRESS_BYTES", 1024),
     /** A replica falls back to applying the stream on one thread. */
-    PARALLEL_CHUNK("node/dispatch/ParallelStream.apply", "CHUNK_BYTES_MAX", 512),
+    PARALLEL_CHUNK("node/replay/ParallelStream.apply", "CHUNK_BYTES_MAX", 512),
     /** A replica closes its link. */
     SILENT_PRIMARY("node/replication/PrimaryLink.tick", "getAsLong"),
     /** A replica forgets earlier link failures. */

@@ -3,7 +3,7 @@ package io.granary.node.slotmigration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.dispatch.StreamException;
+import io.granary.node.replay.StreamException;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;

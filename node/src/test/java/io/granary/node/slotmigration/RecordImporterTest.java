@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
-import io.granary.node.dispatch.StreamException;
 import io.granary.node.process.Grant;
+import io.granary.node.replay.StreamException;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;

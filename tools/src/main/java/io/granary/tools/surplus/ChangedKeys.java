@@ -1,7 +1,7 @@
 package io.granary.tools.surplus;
 
 import io.granary.modules.DataCommands;
-import io.granary.node.dispatch.SlotTrim;
+import io.granary.node.replay.SlotTrim;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestLimits;

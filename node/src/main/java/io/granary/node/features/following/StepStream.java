@@ -2,11 +2,11 @@ package io.granary.node.features.following;
 
 import io.granary.node.client.ClientState;
 import io.granary.node.condition.OwnChanges;
-import io.granary.node.dispatch.AppliedStream;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.network.StreamReceiver;
+import io.granary.node.replay.AppliedStream;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;

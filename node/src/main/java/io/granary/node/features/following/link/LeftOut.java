@@ -1,6 +1,6 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.dispatch.SearchDefinitions;
+import io.granary.node.replay.SearchDefinitions;
 import io.granary.resp.Request;
 import io.granary.slots.command.DeliveryLog;
 import io.granary.slots.keyspace.ReservedKeys;

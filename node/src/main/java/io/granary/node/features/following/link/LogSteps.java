@@ -2,7 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.changes.CompressionEntry;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.dispatch.SlotTrim;
+import io.granary.node.replay.SlotTrim;
 import io.granary.node.routing.Router;
 import io.granary.node.system.Clock;
 import io.granary.resp.Request;

@@ -1,4 +1,4 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 /** Why this node stops applying the stream of its primary. All units before this point are applied completely. */
 public final class StreamException extends Exception {

@@ -1,5 +1,6 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
+import io.granary.node.dispatch.Unit;
 import io.granary.node.routing.Router;
 import io.granary.persistence.rdb.MisplacedKeys;
 import io.granary.resp.Request;

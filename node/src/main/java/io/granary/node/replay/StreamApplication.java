@@ -1,10 +1,18 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.node.client.Caller;
+import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.UnfinishedRequest;
+import io.granary.node.dispatch.CommandTraits;
+import io.granary.node.dispatch.DispatchServices;
+import io.granary.node.dispatch.Dispatcher;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.RequestBatch;
+import io.granary.node.dispatch.TrustedExecution;
+import io.granary.node.dispatch.Unit;
 import io.granary.node.routing.Router;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
@@ -63,8 +71,8 @@ public final class StreamApplication implements AppliedStream {
     private final DispatchServices services;
     private final Keyspace keyspace;
     private final LoopBuffers buffers;
-    private final Execution execution;
-    private final Admission admission;
+    private final TrustedExecution execution;
+    private final UnitReplay replay;
     private final RequestBatch batch;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
@@ -86,15 +94,19 @@ public final class StreamApplication implements AppliedStream {
 
     private int definitionsShown;
 
-    StreamApplication(
-            DispatchServices services, LoopBuffers buffers, Execution execution, Admission admission, Router router,
-            Caller caller, RequestDecoder decoder, UnfinishedRequest unfinished, StreamFollower follower) {
-        this.services = services;
+    /** Prepares to apply the stream of a primary on the event loop of a dispatcher. The session represents the primary. */
+    public StreamApplication(Dispatcher dispatcher, ClientSession session, StreamFollower follower) {
+        this(dispatcher, session, session.decoder(), session.unfinished(), follower);
+    }
+
+    /** Prepares to apply a stream for a trusted caller, on the thread of a dispatcher. */
+    public StreamApplication(
+            Dispatcher dispatcher, Caller caller, RequestDecoder decoder, UnfinishedRequest unfinished, StreamFollower follower) {
+        this.services = dispatcher.services();
         this.keyspace = services.keyspace();
-        this.buffers = buffers;
-        this.execution = execution;
-        this.admission = admission;
-        this.batch = new RequestBatch(keyspace, services.table(), services.condition(), router);
+        this.execution = dispatcher.trusted();
+        this.buffers = execution.buffers();
+        this.batch = execution.newBatch();
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.caller = caller;
@@ -102,7 +114,8 @@ public final class StreamApplication implements AppliedStream {
         this.unfinished = unfinished;
         this.follower = follower;
         this.misplaced = new MisplacedWrites(keyspace, follower);
-        this.writes = new SlotWrites(execution, buffers, caller, follower, misplaced);
+        this.replay = new UnitReplay(execution, caller, misplaced);
+        this.writes = new SlotWrites(execution, caller, follower, replay);
     }
 
     /** Lets the event loop of this object work for a {@link ParallelStream}. */
@@ -283,13 +296,13 @@ public final class StreamApplication implements AppliedStream {
             misplaced.confine(unit);
         }
         boolean open = caller.transaction().open();
-        if (open && !news && !Admission.runsInsideMulti(command)) {
+        if (open && !news && !CommandTraits.runsInsideMulti(command)) {
             queue(unit);
         } else if (!open || !news) {
             if (news && frees(request)) {
                 keyspace.flushed().giveUp(execution.time().nowMs());
             }
-            if (Admission.isExec(command)) {
+            if (CommandTraits.isExec(command)) {
                 unit.runs(caller.transaction().queue());
             }
             run(in, start, i, asks, news);
@@ -309,7 +322,7 @@ public final class StreamApplication implements AppliedStream {
         stripes.set(0, keyspace.stripes());
         lockForUnits(stripes);
         try {
-            execution.reports().changed(SlotTrim.remove(keyspace, slots));
+            execution.reportChanges(SlotTrim.remove(keyspace, slots));
             follower.applied(in, start, batch.end(i) - start, caller.database());
         } finally {
             keyspace.unlockAll();
@@ -410,7 +423,7 @@ public final class StreamApplication implements AppliedStream {
 
     private void queue(Unit unit) throws StreamException {
         long mark = replies.mark();
-        boolean queued = admission.queue(caller, unit, reply);
+        boolean queued = execution.queue(caller, unit);
         replies.rewind(mark);
         if (!queued) {
             throw StreamException.inapplicable("a transaction longer than client-query-buffer-limit");
@@ -438,7 +451,7 @@ public final class StreamApplication implements AppliedStream {
             keyspace.unlock(stripes);
         }
         if (asks) {
-            execution.reports().changed(follower.asked(unit.request()));
+            execution.reportChanges(follower.asked(unit.request()));
             execution.time().lap();
         }
     }
@@ -478,7 +491,7 @@ public final class StreamApplication implements AppliedStream {
         if (unit.has(CommandFlag.WHOLE_KEYSPACE) || keys < Router.NO_KEYS) {
             stripes.set(0, keyspace.stripes());
         } else {
-            stripes.set(keys < 0 ? 0 : keys & keyspace.stripes() - 1);
+            stripes.set(keys < 0 ? 0 : keys & (keyspace.stripes() - 1));
         }
     }
 
@@ -487,18 +500,14 @@ public final class StreamApplication implements AppliedStream {
             caller.database(missingDatabase);
             return;
         }
-        long mark = replies.mark();
-        long errors = reply.errors() - misplaced.excusedErrors();
-        execution.apply(caller, unit, misplaced);
-        replies.rewind(mark);
-        if (reply.errors() - misplaced.excusedErrors() == errors) {
+        if (replay.run(unit)) {
             return;
         }
         String error = reply.lastError();
         if (storesOpenSlot(unit)) {
             throw StreamException.inapplicable(error);
         }
-        if (unit.has(CommandFlag.WRITE) && !writes.skipsFailed(unit) || error.equals(Errors.OUT_OF_MEMORY.text())) {
+        if ((unit.has(CommandFlag.WRITE) && !writes.skipsFailed(unit)) || error.equals(Errors.OUT_OF_MEMORY.text())) {
             throw reported(writes.failureOf(unit));
         }
         follower.erred(unit.command().fullName(), error);

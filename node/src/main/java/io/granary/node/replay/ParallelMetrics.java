@@ -1,4 +1,4 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

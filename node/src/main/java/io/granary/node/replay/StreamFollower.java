@@ -1,4 +1,4 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;

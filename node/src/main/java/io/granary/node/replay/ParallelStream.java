@@ -1,8 +1,9 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.node.client.Caller;
+import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;

@@ -1,8 +1,10 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import io.granary.node.client.Caller;
-import io.granary.node.client.LoopBuffers;
-import io.granary.resp.ReplyBuffer;
+import io.granary.node.dispatch.CommandTraits;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.TrustedExecution;
+import io.granary.node.dispatch.Unit;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
@@ -28,22 +30,20 @@ final class SlotWrites {
     private static final long TELLING = CommandFlag.WRITE.bit() | CommandFlag.WHOLE_KEYSPACE.bit() | CommandFlag.ADMIN.bit()
             | CommandFlag.NOSCRIPT.bit() | CommandFlag.RUNS_SCRIPT.bit();
 
-    private final Execution execution;
+    private final TrustedExecution execution;
     private final ReplyWriter reply;
-    private final ReplyBuffer replies;
     private final Caller caller;
     private final StreamFollower follower;
-    private final MisplacedWrites misplaced;
+    private final UnitReplay replay;
     private boolean inTransaction;
     private @Nullable StreamException failure;
 
-    SlotWrites(Execution execution, LoopBuffers buffers, Caller caller, StreamFollower follower, MisplacedWrites misplaced) {
+    SlotWrites(TrustedExecution execution, Caller caller, StreamFollower follower, UnitReplay replay) {
         this.execution = execution;
-        this.reply = buffers.writer();
-        this.replies = buffers.replies();
+        this.reply = execution.buffers().writer();
         this.caller = caller;
         this.follower = follower;
-        this.misplaced = misplaced;
+        this.replay = replay;
     }
 
     /**
@@ -57,7 +57,7 @@ final class SlotWrites {
         }
         Group group = command.group();
         if (group == Group.TRANSACTIONS && request.count() == 1) {
-            return Admission.isExec(command) ? EXEC : command.name().equals("MULTI") ? MULTI : OTHER;
+            return CommandTraits.isExec(command) ? EXEC : command.name().equals("MULTI") ? MULTI : OTHER;
         }
         // a search index concerns the keys of all slots
         boolean usual = (command.flagBits() & TELLING) == CommandFlag.WRITE.bit() && group != Group.SEARCH && group != Group.SERVER;
@@ -97,23 +97,16 @@ final class SlotWrites {
             write(unit);
         } else {
             inTransaction = !inTransaction;
-            execution.reports().ended(caller, unit.command(), unit.request(), true, 0, 0, execution.time().nowMs());
+            execution.reportCall(caller, unit);
         }
         if (!inTransaction && lock.hasReadyKeys()) {
-            execution.waits().serve(lock);
+            execution.serveWaiting(lock);
         }
         unit.request().trim();
     }
 
     private void write(Unit unit) {
-        long mark = replies.mark();
-        long errors = reply.errors() - misplaced.excusedErrors();
-        try {
-            execution.applyLocked(caller, unit, misplaced);
-        } finally {
-            replies.rewind(mark);
-        }
-        if (reply.errors() - misplaced.excusedErrors() != errors && failure == null && !skipsFailed(unit)) {
+        if (!replay.runWrite(unit) && failure == null && !skipsFailed(unit)) {
             failure = failureOf(unit);
         }
     }

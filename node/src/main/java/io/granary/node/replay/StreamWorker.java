@@ -1,8 +1,11 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.node.client.ClientState;
+import io.granary.node.dispatch.DispatchServices;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.Unit;
 import io.granary.node.routing.Router;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;

@@ -1,4 +1,4 @@
-package io.granary.node.dispatch;
+package io.granary.node.replay;
 
 import java.util.ArrayList;
 import java.util.List;
