@@ -1,4 +1,4 @@
-# Untested: actionlint accepts this workflow, but it has not run on a hosted runner yet.
+# Untested: this workflow has not run on a hosted runner yet.
 name: verify
 on:
   push:
@@ -18,3 +18,5 @@ jobs:
           java-version: 25
           cache: maven
       - run: ./mvnw -B -ntp verify -Pchecks
+      # This fails if a test belongs to neither CI, the search nor the release check.
+      - run: .ci/release --list

@@ -6,7 +6,7 @@ import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Threshold;
-import io.granary.slots.tier.Tier;
+import io.granary.slots.tier.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -84,12 +84,10 @@ public final class Plays {
         }
     }
 
-    /** Plays some seeds in real time, with a new cluster and new features for each. {@link Tier#SOAK} plays more. */
+    /** Plays some seeds in real time, with a new cluster and new features for each. The soak tier plays more. */
     public static void ofClusters(int seeds, Course course, LongFunction<List<Feature>> features) {
-        long first = Long.getLong("granary.seed", 1);
-        int count = Integer.getInteger("granary.seeds", Tier.current() == Tier.SOAK ? SEEDS_OF_SOAK : seeds);
         String test = callingTest();
-        for (long seed = first; seed < first + count; seed++) {
+        for (long seed : Seeds.of(seeds, SEEDS_OF_SOAK)) {
             System.out.println(test + ": seed " + seed);
             try {
                 play(test, seed, course, features.apply(seed));

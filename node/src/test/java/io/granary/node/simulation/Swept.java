@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Test
 @Tag("seeded")
 @Tag("either")
+@Tag("swept")
 @ExtendWith(SweepRun.class)
 public @interface Swept {
 

@@ -25,9 +25,10 @@ public final class Seeds {
         return FIRST + row - 1;
     }
 
-    /** Consecutive seeds from the first one on. The soak run has more of them. */
+    /** Consecutive seeds from the first one on. The soak run has more of them, except with {@code -Dgranary.seeds=usual}. */
     public static long[] of(int usual, int inSoak) {
-        return LongStream.range(FIRST, FIRST + Integer.getInteger("granary.seeds", Tier.size(usual, inSoak))).toArray();
+        int count = "usual".equals(System.getProperty("granary.seeds")) ? usual : Tier.size(usual, inSoak);
+        return LongStream.range(FIRST, FIRST + Integer.getInteger("granary.seeds", count)).toArray();
     }
 
     /** The seeds of a simulation of the cluster protocol. The tier verify plays only one, so the test needs the tag {@code either}. */

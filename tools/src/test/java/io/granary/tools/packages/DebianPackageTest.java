@@ -61,6 +61,7 @@ class DebianPackageTest {
 
     @Test
     @Tag("soak")
+    @Tag("release")
     void lintianFindsNoError() throws Exception {
         assertThat(run(Programs.find("lintian"), "--allow-root", "--fail-on", "error", PackagesTest.built("granary_*.deb")))
                 .doesNotContainPattern("(?m)^E: ");

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Moves a large value of each type through three shards: one of the last release, one of this version, and one whose replica is older. */
 @Tag("soak")
+@Tag("release")
 class LargeValuesBetweenReleasesTest {
 
     private static final int SHARDS = 3;

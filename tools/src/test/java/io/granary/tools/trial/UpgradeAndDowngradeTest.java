@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster is upgraded from the last release and downgraded again, while clients write and primaries crash. */
 @Tag("soak")
+@Tag("release")
 class UpgradeAndDowngradeTest {
 
     private static final int NODE_TIMEOUT_MS = 15_000;
