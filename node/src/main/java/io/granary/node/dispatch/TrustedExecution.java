@@ -20,6 +20,7 @@ public final class TrustedExecution {
     private final Admission admission;
     private final Router router;
     private final LoopBuffers buffers;
+    private final UnitCleanup cleanup;
     /** Set while {@link #runTransaction} runs. */
     private CommandQueue.@Nullable Visitor<NodeCall> queuedRunner;
 
@@ -29,6 +30,7 @@ public final class TrustedExecution {
         this.admission = admission;
         this.router = router;
         this.buffers = buffers;
+        cleanup = new UnitCleanup(services.keyspace(), services.condition().budget(), services.defrag(), services.clock());
     }
 
     /** The buffers to which the units write their replies. */
@@ -58,7 +60,13 @@ public final class TrustedExecution {
 
     /** Runs any unit, with all stages of a client's call. */
     public void run(Caller caller, Unit unit) {
+        freeGarbage(unit);
         execution.run(caller, unit);
+    }
+
+    private void freeGarbage(Unit unit) {
+        Demands.Demand demand = services.demands().of(unit.command());
+        cleanup.beforeReplayed(demand != null && demand.kind() == Demands.Kind.STORE);
     }
 
     /** As {@link #run}, for EXEC. {@code runner} gets each queued command, and passes it to {@link #runQueued}. */
@@ -83,6 +91,7 @@ public final class TrustedExecution {
 
     /** Runs a write to one slot, whose lock is held, while the log is not active. The caller then calls {@link #serveWaiting}. */
     public void runLocked(Caller caller, Unit unit) {
+        freeGarbage(unit);
         execution.runBody(caller, unit);
     }
 

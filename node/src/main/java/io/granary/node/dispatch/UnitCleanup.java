@@ -61,6 +61,24 @@ final class UnitCleanup {
         }
     }
 
+    /**
+     * Runs before each unit of a stream or file. Their writer has freed its deleted values in between, but here the units follow each other
+     * without a pause. It moves no record.
+     *
+     * @param stores whether the unit builds a value, which may be as large as all data
+     */
+    void beforeReplayed(boolean stores) {
+        long pageBytes = keyspace.memory().pageBytes();
+        leastPageBytes = Math.min(leastPageBytes, pageBytes);
+        long expectedBytes = stores ? pageBytes : pageBytes - leastPageBytes;
+        if (expectedBytes > MemoryBudget.SMALL_BYTES) {
+            if (keyspace.hasRemovedTrees() && budget.roomBytes() < expectedBytes) {
+                freeRemoved();
+            }
+            leastPageBytes = keyspace.memory().pageBytes();
+        }
+    }
+
     /** Returns deleted values and free pages to the system. It moves no record, so it may run inside a command. */
     void releasePages() {
         freeRemoved();

@@ -10,6 +10,7 @@ import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.replay.ParallelMetrics;
+import io.granary.node.replay.ParallelReplay;
 import io.granary.node.replay.ParallelStream;
 import io.granary.node.replay.StreamApplication;
 import io.granary.node.replay.StreamException;

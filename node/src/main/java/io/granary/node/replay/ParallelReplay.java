@@ -1,7 +1,5 @@
-package io.granary.node.network;
+package io.granary.node.replay;
 
-import io.granary.node.replay.AppliedStream;
-import io.granary.node.replay.StreamException;
 import io.granary.resp.Segments;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -11,7 +9,7 @@ import java.lang.foreign.MemorySegment;
  * Passes the commands of a file to a stream that applies them on several threads. The batches of a file have any length, but that stream
  * needs chunks of one size. So short batches are gathered, and long ones are cut. For one thread.
  */
-final class ParallelReplay implements AutoCloseable {
+public final class ParallelReplay implements AutoCloseable {
 
     private final AppliedStream parallel;
     private final AppliedStream serial;
@@ -22,7 +20,7 @@ final class ParallelReplay implements AutoCloseable {
     private int gatheredBytes;
 
     /** @param serial the stream to which {@code parallel} leaves all unusual requests */
-    ParallelReplay(AppliedStream parallel, AppliedStream serial, Runnable afterChunk) {
+    public ParallelReplay(AppliedStream parallel, AppliedStream serial, Runnable afterChunk) {
         this.parallel = parallel;
         this.serial = serial;
         this.afterChunk = afterChunk;
@@ -32,7 +30,7 @@ final class ParallelReplay implements AutoCloseable {
     }
 
     /** Takes whole commands and whole transactions. The last of them may wait for {@link #flush}. */
-    void add(MemorySegment commands) throws StreamException {
+    public void add(MemorySegment commands) throws StreamException {
         int end = (int) commands.byteSize();
         int from = 0;
         if (end > chunkBytes - gatheredBytes) {
@@ -53,7 +51,7 @@ final class ParallelReplay implements AutoCloseable {
         gatheredBytes += end - from;
     }
 
-    void flush() throws StreamException {
+    public void flush() throws StreamException {
         if (gatheredBytes > 0) {
             parallel.apply(chunk, 0, gatheredBytes);
             gatheredBytes = 0;
