@@ -6,6 +6,7 @@ import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
+import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import org.jspecify.annotations.Nullable;
 
@@ -60,13 +61,16 @@ public final class TrustedExecution {
 
     /** Runs any unit, with all stages of a client's call. */
     public void run(Caller caller, Unit unit) {
-        freeGarbage(unit);
+        freeGarbage(caller, unit.command(), unit.request());
         execution.run(caller, unit);
     }
 
-    private void freeGarbage(Unit unit) {
-        Demands.Demand demand = services.demands().of(unit.command());
-        cleanup.beforeReplayed(demand != null && demand.kind() == Demands.Kind.STORE);
+    private void freeGarbage(Caller caller, Command<NodeCall> command, Request request) {
+        Demands.Demand demand = services.demands().of(command);
+        Keyspace keyspace = services.keyspace();
+        boolean stores = demand != null && demand.kind() == Demands.Kind.STORE && keyspace.hasRemovedTrees();
+        cleanup.beforeReplayed(stores
+                ? Forecast.EXPANSION_MAX * new UnitKeys(keyspace, caller.database(), command, request).bytes() : 0);
     }
 
     /** As {@link #run}, for EXEC. {@code runner} gets each queued command, and passes it to {@link #runQueued}. */
@@ -86,12 +90,13 @@ public final class TrustedExecution {
 
     /** Runs a command of the running transaction. Returns its unit, which is valid until the next call. */
     public Unit runQueued(Caller caller, Command<NodeCall> command, Request request) {
+        freeGarbage(caller, command, request);
         return execution.runNext(caller, command, request);
     }
 
     /** Runs a write to one slot, whose lock is held, while the log is not active. The caller then calls {@link #serveWaiting}. */
     public void runLocked(Caller caller, Unit unit) {
-        freeGarbage(unit);
+        freeGarbage(caller, unit.command(), unit.request());
         execution.runBody(caller, unit);
     }
 

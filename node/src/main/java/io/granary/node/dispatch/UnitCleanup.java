@@ -62,15 +62,15 @@ final class UnitCleanup {
     }
 
     /**
-     * Runs before each unit of a stream or file. Their writer has freed its deleted values in between, but here the units follow each other
+     * Runs before each command of a stream or file. Their writer has freed its deleted values in between, but here they follow each other
      * without a pause. It moves no record.
      *
-     * @param stores whether the unit builds a value, which may be as large as all data
+     * @param storedBytes the most that the command builds from other keys
      */
-    void beforeReplayed(boolean stores) {
+    void beforeReplayed(long storedBytes) {
         long pageBytes = keyspace.memory().pageBytes();
         leastPageBytes = Math.min(leastPageBytes, pageBytes);
-        long expectedBytes = stores ? pageBytes : pageBytes - leastPageBytes;
+        long expectedBytes = Math.max(storedBytes, pageBytes - leastPageBytes);
         if (expectedBytes > MemoryBudget.SMALL_BYTES) {
             if (keyspace.hasRemovedTrees() && budget.roomBytes() < expectedBytes) {
                 freeRemoved();

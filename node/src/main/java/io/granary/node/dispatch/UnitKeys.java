@@ -3,6 +3,7 @@ package io.granary.node.dispatch;
 import io.granary.node.client.Caller;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
+import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -19,6 +20,13 @@ final class UnitKeys {
     private final int database;
     private final Set<Long> hashes = new HashSet<>();
     private long bytes;
+
+    /** The keys of one command. */
+    UnitKeys(Keyspace keyspace, int database, Command<?> command, Request request) {
+        this.keyspace = keyspace;
+        this.database = database;
+        command.keys(request, (key, _) -> add(request, key));
+    }
 
     /** @param running the request that runs, which stands for the queued ones if the caller has a transaction */
     <C> UnitKeys(Keyspace keyspace, CommandTable<C> table, Caller caller, Request running) {

@@ -26,8 +26,9 @@ class ReplacedCopiesTest {
         try (LimitedNode node = new LimitedNode(directory, 256L << 20, inParallel ? "parallel-apply-bytes=200" : "cluster-enabled=no")) {
             Path files = Files.createDirectory(node.directory().resolve("appendonlydir"));
             Files.writeString(files.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
+            String copy = encoded("COPY {k}list {k}copy REPLACE");
             Files.writeString(files.resolve("appendonly.aof.1.incr.aof"), encoded("RPUSH {k}list " + "x".repeat(1000)).repeat(20_000)
-                    + encoded("COPY {k}list {k}copy REPLACE").repeat(40)
+                    + copy.repeat(20) + (encoded("MULTI") + encoded("SELECT 0") + copy + encoded("EXEC")).repeat(20)
                     + (encoded("BF.RESERVE {k}filter 0.01 10000000") + encoded("UNLINK {k}filter")).repeat(40));
 
             node.start(false);
