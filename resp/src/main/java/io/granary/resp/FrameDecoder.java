@@ -127,6 +127,14 @@ public final class FrameDecoder {
         return written - read;
     }
 
+    /** Forgets the bytes that follow the last returned reply, and returns their number. */
+    int discardBuffered() {
+        int discarded = buffered();
+        written = read;
+        searched = Math.min(searched, read);
+        return discarded;
+    }
+
     /** The next reply, or null if it has not arrived completely. */
     public @Nullable Frame next() throws ProtocolException {
         while (true) {

@@ -9,7 +9,10 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.network.SocketClient;
 import io.granary.resp.Frame;
+import io.granary.resp.ProtocolException;
+import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -284,10 +287,28 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private Frame order(EmbeddedNode node, String... command) {
-        try (NodeConnection connection = new NodeConnection(node, password())) {
-            return connection.ask(command);
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port());
+        try (SocketClient client = SocketClient.open(address, null, TIMEOUT.toMillis())) {
+            String password = password();
+            if (password != null) {
+                ask(node, client, "AUTH", password);
+            }
+            return ask(node, client, command);
         } catch (IOException failure) {
             throw new UncheckedIOException("node " + node + " cannot be asked", failure);
+        }
+    }
+
+    private static Frame ask(EmbeddedNode node, SocketClient client, String... command) throws IOException {
+        client.sendEncoded(RequestEncoder.encode(command));
+        try {
+            Frame reply = client.frame();
+            if (reply.isError()) {
+                throw new IllegalStateException("node " + node + " refuses " + String.join(" ", command) + ": " + reply.text());
+            }
+            return reply;
+        } catch (ProtocolException wrong) {
+            throw new IOException("node " + node + " does not speak RESP on its port; is it encrypted?", wrong);
         }
     }
 

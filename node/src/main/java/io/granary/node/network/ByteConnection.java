@@ -12,28 +12,27 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another server for threads that may wait. One thread reads the bytes, however many there are. Any thread may send or
- * close. Not for an event loop. {@link NodeConnector} opens it.
+ * A client whose socket an event loop serves. One thread reads the bytes, however many there are, without a timeout. Any thread may send
+ * encoded requests or close. Not for an event loop. {@link NodeConnector} opens it.
  */
-public final class ByteConnection implements ReadableByteChannel {
+public final class ByteConnection extends BlockingClient {
 
     private static final int BUFFER_BYTES = 64 * 1024;
+    private static final int QUEUE_BYTES = 1024;
 
     private final BytePipe pipe = new BytePipe(this::roomAgain);
     private final Channel channel;
-    /** The bytes that were taken from the pipe, but not read yet. */
-    private final ByteBuffer taken = ByteBuffer.allocateDirect(BUFFER_BYTES).flip();
     private volatile long heardNanos = System.nanoTime();
     private volatile @Nullable String failure;
 
     /** @param dial starts to connect with the given handler, which keeps the buffers that it receives */
     ByteConnection(Function<ChannelHandler, ChannelFuture> dial) throws IOException {
+        super(ByteBuffer.allocateDirect(BUFFER_BYTES), ByteBuffer.allocate(QUEUE_BYTES));
         ChannelFuture connecting = dial.apply(new Inlet());
         channel = connecting.channel();
         try {
@@ -98,8 +97,9 @@ public final class ByteConnection implements ReadableByteChannel {
         channel.writeAndFlush(bytes, channel.voidPromise());
     }
 
-    public void send(byte[] bytes) throws IOException {
-        send(Unpooled.wrappedBuffer(bytes));
+    @Override
+    protected void transmit(ByteBuffer bytes) throws IOException {
+        send(Unpooled.copiedBuffer(bytes));
     }
 
     private synchronized void awaitRoom() throws InterruptedException {
@@ -110,52 +110,12 @@ public final class ByteConnection implements ReadableByteChannel {
 
     // ---- reading
 
-    /** Reads up to the end of a line, and returns the line without its end. */
-    public String line(int lengthMax) throws IOException {
-        StringBuilder line = new StringBuilder();
-        while (true) {
-            int b = next();
-            if (b == '\n') {
-                return line.toString();
-            }
-            if (b != '\r') {
-                line.append((char) b);
-            }
-            if (line.length() > lengthMax) {
-                throw new IOException("the other server answers with a line of more than " + lengthMax + " bytes");
-            }
-        }
-    }
-
-    private int next() throws IOException {
-        if (!taken.hasRemaining()) {
-            fill();
-        }
-        return taken.get() & 0xff;
-    }
-
-    private void fill() throws IOException {
-        taken.clear();
-        try {
-            if (pipe.read(taken) < 0) {
-                String reason = failure;
-                throw new EOFException(reason == null ? "the connection was closed" : reason);
-            }
-        } finally {
-            taken.flip();
-        }
-    }
-
-    /** Reads some bytes, at least one. Never returns the end of the connection, which is an exception. */
     @Override
-    public int read(ByteBuffer into) throws IOException {
-        if (!taken.hasRemaining()) {
-            fill();
+    protected void fill(ByteBuffer into) throws IOException {
+        if (pipe.read(into) < 0) {
+            String reason = failure;
+            throw new EOFException(reason == null ? "the connection was closed" : reason);
         }
-        int length = Math.min(into.remaining(), taken.remaining());
-        into.put(taken.slice(taken.position(), length));
-        taken.position(taken.position() + length);
-        return length;
     }
 
     /** How long the other server has been silent, in milliseconds. */

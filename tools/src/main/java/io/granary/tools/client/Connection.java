@@ -1,14 +1,13 @@
 package io.granary.tools.client;
 
+import io.granary.node.network.BlockingClient;
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
 import io.granary.resp.RequestWriter;
 import io.granary.slots.packed.NativeBytes;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,26 +16,20 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The blocking connection of the tools to one node. A reply is read either as a frame, or piece by piece if it may be larger than the heap,
- * such as a snapshot or the payload of a key. For one thread, except for {@link #say} and {@link #close}.
+ * The client of the tools for one node, on a socket that {@link Access} has opened. It logs in, encodes commands and throws error replies.
+ * Its buffers have arrays. For one thread, except for {@link #sendEncoded} and {@link #close}.
  */
-public final class Connection implements AutoCloseable {
+public final class Connection extends BlockingClient {
 
     private static final int BUFFER_BYTES = 32 * 1024;
-    private static final int LINE_BYTES_MAX = 64 * 1024;
-    private static final int LINE_END_BYTES = 2;
     private static final long ARGUMENT_BYTES_MAX = 512L << 20;
     private static final Pattern STRING_HEADER = Pattern.compile("\\$(-1|\\d{1,18})");
 
     private final Socket socket;
     private final RequestWriter<IOException> writer = new RequestWriter<>(this::write);
-    private final byte[] queued = new byte[BUFFER_BYTES];
-    private int queuedBytes;
-    /** Its remaining bytes have arrived, but have not been read or passed to the decoder. */
-    private final ByteBuffer received = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
-    private FrameDecoder decoder = new FrameDecoder();
 
     private Connection(Socket socket) {
+        super(ByteBuffer.allocate(BUFFER_BYTES), ByteBuffer.allocate(BUFFER_BYTES));
         this.socket = socket;
     }
 
@@ -122,11 +115,6 @@ public final class Connection implements AutoCloseable {
         setName(access);
     }
 
-    /** From now on, decoded replies have only the first bytes of each string, so that a preview of a large value needs little memory. */
-    public void truncateStrings(int keptBytes) {
-        decoder.truncateStrings(keptBytes);
-    }
-
     /** Sends a command and returns its reply; an error becomes an {@link ErrorReply}. */
     public Frame call(Object... words) throws IOException {
         send(words);
@@ -144,7 +132,7 @@ public final class Connection implements AutoCloseable {
         flush();
         List<Frame> replies = new ArrayList<>(count);
         while (replies.size() < count) {
-            replies.add(next());
+            replies.add(frame());
         }
         return replies;
     }
@@ -164,26 +152,6 @@ public final class Connection implements AutoCloseable {
         }
     }
 
-    private void write(MemorySegment bytes) throws IOException {
-        for (long at = 0; at < bytes.byteSize(); ) {
-            if (queuedBytes == queued.length) {
-                flush();
-            }
-            int count = (int) Math.min(queued.length - queuedBytes, bytes.byteSize() - at);
-            MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, queued, queuedBytes, count);
-            queuedBytes += count;
-            at += count;
-        }
-    }
-
-    /** Sends the commands that were queued, and does not wait for their replies. */
-    public void flush() throws IOException {
-        if (queuedBytes > 0) {
-            socket.getOutputStream().write(queued, 0, queuedBytes);
-            queuedBytes = 0;
-        }
-    }
-
     /** Sends commands in one piece and returns all their replies, of which some may be errors. */
     public List<Frame> callAll(List<Object[]> commands) throws IOException {
         for (Object[] command : commands) {
@@ -194,16 +162,7 @@ public final class Connection implements AutoCloseable {
 
     /** Returns the next reply, in the order in which commands were sent; an error becomes an {@link ErrorReply}. */
     public Frame receive() throws IOException {
-        return ErrorReply.check(next());
-    }
-
-    private Frame next() throws IOException {
-        Frame reply = decoder.next();
-        while (reply == null) {
-            decoder.feed(unread());
-            reply = decoder.next();
-        }
-        return reply;
+        return ErrorReply.check(frame());
     }
 
     /** As {@link #call}, for a command that answers with a status, text or number. */
@@ -218,30 +177,10 @@ public final class Connection implements AutoCloseable {
 
     // ---- replies in pieces
 
-    /** Sends encoded requests at once. Another thread may be reading, but no command may be queued. */
-    public void say(byte[] requests) throws IOException {
-        socket.getOutputStream().write(requests);
-    }
-
     /** Sends a command, and returns the first line of its reply. */
     public String ask(Object... words) throws IOException {
         send(words);
         return line();
-    }
-
-    /** Reads a line. Empty lines only show that a primary is alive, so they are skipped. */
-    public String line() throws IOException {
-        leaveFrames();
-        StringBuilder line = new StringBuilder();
-        while (line.length() < LINE_BYTES_MAX) {
-            char next = (char) (unread().get() & 0xff);
-            if (next != '\n') {
-                line.append(next);
-            } else if (!line.isEmpty()) {
-                return line.toString().strip();
-            }
-        }
-        throw new IOException("the node answers something else than lines");
     }
 
     /**
@@ -257,52 +196,33 @@ public final class Connection implements AutoCloseable {
         if (!STRING_HEADER.matcher(header).matches()) {
             throw new IOException("the server answers with something else than a string");
         }
-        long length = Long.parseLong(header.substring(1));
-        into.clear();
-        while (into.length() < length) {
-            ByteBuffer piece = read(length - into.length());
-            into.append(MemorySegment.ofBuffer(piece), 0, piece.remaining());
-        }
-        copy(length < 0 ? 0 : LINE_END_BYTES, OutputStream.nullOutputStream());
-        return length >= 0;
+        return readString(Long.parseLong(header.substring(1)), into);
     }
 
     /** Writes the next bytes to an output. */
     public void copy(long bytes, OutputStream out) throws IOException {
-        for (long left = bytes; left > 0; ) {
-            ByteBuffer piece = read(left);
-            left -= piece.remaining();
-            out.write(piece.array(), piece.arrayOffset(), piece.remaining());
-        }
+        read(bytes, piece -> out.write(piece.array(), piece.arrayOffset(), piece.remaining()));
     }
 
-    /** Reads at least one byte. The result has an array, and is valid until the next read. */
-    public ByteBuffer read(long most) throws IOException {
-        leaveFrames();
-        ByteBuffer bytes = unread();
-        ByteBuffer piece = bytes.slice(bytes.position(), (int) Math.min(most, bytes.remaining()));
-        bytes.position(bytes.position() + piece.remaining());
-        return piece;
+    // ---- the socket
+
+    @Override
+    protected void transmit(ByteBuffer bytes) throws IOException {
+        socket.getOutputStream().write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
     }
 
-    /** Takes back the bytes that follow the last frame. They have arrived together with its end, so the buffer still has them. */
-    private void leaveFrames() {
-        if (decoder.buffered() > 0) {
-            received.position(received.limit() - decoder.buffered());
-            decoder = new FrameDecoder();
+    @Override
+    protected void fill(ByteBuffer into) throws IOException {
+        int length = socket.getInputStream().read(into.array(), into.arrayOffset(), into.remaining());
+        if (length < 0) {
+            throw new EOFException("the node closed the connection");
         }
+        into.position(length);
     }
 
-    /** The next bytes of the replies; at least one. */
-    private ByteBuffer unread() throws IOException {
-        if (!received.hasRemaining()) {
-            int length = socket.getInputStream().read(received.array());
-            if (length < 0) {
-                throw new EOFException("the node closed the connection");
-            }
-            received.clear().limit(length);
-        }
-        return received;
+    @Override
+    public boolean isOpen() {
+        return !socket.isClosed();
     }
 
     /** Ends the connection. Another thread that reads from it gets an {@link IOException}. */

@@ -139,7 +139,7 @@ final class Receiver implements AutoCloseable {
         Identification identification = new Identification(nodeId);
         Outcome outcome = new Outcome.Open(identification.request());
         while (outcome instanceof Outcome.Open(byte[] request)) {
-            node.say(request);
+            node.sendEncoded(request);
             outcome = identification.answered(node.line());
         }
         if (outcome instanceof Outcome.Stranger(String name)) {

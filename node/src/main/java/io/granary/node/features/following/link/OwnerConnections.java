@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnerConnections {
 
-    private static final int LINE_BYTES_MAX = 4096;
     private static final int SILENT_SECONDS = 10;
     private static final String SILENCE = "the owners of the slots confirm no changes. One of them may wait for its replicas, its disk or "
             + "a majority of the primaries";
@@ -50,8 +49,8 @@ final class OwnerConnections {
         }
         open.put(connection, owner.id());
         try {
-            connection.send(RequestEncoder.encode("CLUSTER", "FOLLOWED", "BEGIN", link, Long.toString(copyNumber)));
-            String answer = connection.line(LINE_BYTES_MAX);
+            connection.sendEncoded(RequestEncoder.encode("CLUSTER", "FOLLOWED", "BEGIN", link, Long.toString(copyNumber)));
+            String answer = connection.line();
             if (!answer.startsWith("+")) {
                 throw new StepException(StepRefusal.of(answer.substring(1)));
             }

@@ -10,16 +10,13 @@ import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A connection that reads values from one slot owner, into off-heap memory. Requests may be pipelined. Not thread-safe. */
 final class ReadConnection implements AutoCloseable {
 
-    private static final int LINE_BYTES_MAX = 4096;
-    private static final int PIECE_BYTES = 64 * 1024;
     private static final byte[] DUMP = bytes("DUMP");
     private static final byte[] EXPIRY = bytes("PEXPIRETIME");
     private static final byte[] GET = bytes("GET");
@@ -27,7 +24,6 @@ final class ReadConnection implements AutoCloseable {
     private static final byte[] FIELDS = bytes("HKEYS");
 
     private final ByteConnection connection;
-    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
 
     /** @param connection is logged in and has begun a copy */
     ReadConnection(ByteConnection connection) {
@@ -41,7 +37,7 @@ final class ReadConnection implements AutoCloseable {
             out.writeBytes(RequestEncoder.encode("CLUSTER", "FOLLOWED", "READ", Integer.toString(slot)));
             out.writeBytes(RequestEncoder.encode(request));
         }
-        connection.send(out.toByteArray());
+        connection.sendEncoded(out.toByteArray());
     }
 
     /** Requests a key. The replies are a {@link #string} as DUMP returns it, and its expiry as a {@link #number}. */
@@ -65,27 +61,16 @@ final class ReadConnection implements AutoCloseable {
         long count = length('*');
         List<String> fields = new ArrayList<>();
         for (long i = 0; i < count; i++) {
-            length('$');
-            fields.add(connection.line(LINE_BYTES_MAX));
+            StringBuilder field = new StringBuilder();
+            connection.readBulk(length('$'), piece -> field.append(StandardCharsets.ISO_8859_1.decode(piece)));
+            fields.add(field.toString());
         }
         return fields;
     }
 
     /** Reads a string. Returns false if there is none. */
     boolean string(NativeBytes into) throws IOException {
-        long left = length('$');
-        into.clear();
-        if (left < 0) {
-            return false;
-        }
-        while (left > 0) {
-            piece.clear().limit((int) Math.min(PIECE_BYTES, left));
-            left -= connection.read(piece);
-            piece.flip();
-            into.append(MemorySegment.ofBuffer(piece), 0, piece.remaining());
-        }
-        connection.line(2);
-        return true;
+        return connection.readString(length('$'), into);
     }
 
     long number() throws IOException {
@@ -93,7 +78,7 @@ final class ReadConnection implements AutoCloseable {
     }
 
     private long length(char type) throws IOException {
-        String line = connection.line(LINE_BYTES_MAX);
+        String line = connection.line();
         if (line.startsWith("-")) {
             throw new StepException(StepRefusal.of(line.substring(1)));
         }

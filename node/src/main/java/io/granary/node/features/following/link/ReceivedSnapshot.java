@@ -4,6 +4,7 @@ import io.granary.node.system.FilterChannel;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.resp.ReplyReader;
 import io.granary.resp.SnapshotFraming;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,9 +16,6 @@ import java.nio.file.Path;
  * waits for what has not arrived.
  */
 final class ReceivedSnapshot implements AutoCloseable {
-
-    private static final int PIECE_BYTES = 256 * 1024;
-    private static final int LINE_BYTES_MAX = 4096;
 
     private final Disk disk;
     private final Path file;
@@ -49,36 +47,14 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     // ---- the thread that receives
 
-    /** Reads the line before the snapshot. Until the snapshot begins, the upstream sends empty lines. */
-    static String announcement(ReadableByteChannel upstream) throws IOException {
-        StringBuilder line = new StringBuilder();
-        ByteBuffer next = ByteBuffer.allocate(1);
-        while (line.length() <= LINE_BYTES_MAX) {
-            upstream.read(next.clear());
-            char letter = (char) (next.get(0) & 0xff);
-            if (letter == '\n' && !line.isEmpty()) {
-                return line.toString();
-            }
-            if (letter != '\n' && letter != '\r') {
-                line.append(letter);
-            }
-        }
-        throw new IOException("no snapshot, but a line of more than " + LINE_BYTES_MAX + " bytes");
-    }
-
-    /**
-     * Receives the whole snapshot.
-     *
-     * @param upstream throws an exception at its end
-     */
-    void receive(String announcement, ReadableByteChannel upstream, DiskSpaceGuard diskGuard) throws IOException {
+    /** Receives the whole snapshot. */
+    void receive(String announcement, ReplyReader upstream, DiskSpaceGuard diskGuard) throws IOException {
         SnapshotFraming framing = SnapshotFraming.require(announcement);
         expected = Math.max(0, framing.length());
-        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
-        while (!framing.isComplete()) {
-            diskGuard.await(upstream.read(piece.clear().limit(framing.readable(PIECE_BYTES))));
-            framing.accept(piece.flip(), this::append);
-        }
+        upstream.readSnapshot(framing, piece -> {
+            diskGuard.await(piece.remaining());
+            append(piece);
+        });
         synchronized (this) {
             complete = true;
             notifyAll();

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class StepConnection implements AutoCloseable {
 
     private static final int BATCH_BYTES = 64 * 1024;
-    private static final int LINE_BYTES_MAX = 4096;
     private static final int NO_DATABASE = -1;
     private static final byte[] TYPE = {'T', 'Y', 'P', 'E'};
     private static final byte[] KEEP = RequestWriter.beginning(7, "CLUSTER", "FOLLOWED", "KEEP");
@@ -65,7 +64,7 @@ final class StepConnection implements AutoCloseable {
         int replied = 0;
         try {
             while (true) {
-                String line = connection.line(LINE_BYTES_MAX);
+                String line = connection.line();
                 if (line.startsWith(":")) {
                     done = Long.parseLong(line.substring(1));
                     wakeup.raise();

@@ -5,16 +5,16 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.network.ByteConnection;
 import io.granary.node.network.Login;
+import io.granary.node.replication.BlockingSync;
 import io.granary.node.replication.Handshake;
-import io.granary.node.replication.Handshake.Introduction;
 import io.granary.node.replication.Handshake.Step;
 import io.granary.node.replication.Handshake.Wish;
 import io.granary.persistence.codec.Codec;
 import io.granary.persistence.codec.PlainChannel;
+import io.granary.resp.ReplyReader;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -28,14 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamReceiver implements AutoCloseable {
 
-    private static final int LINE_BYTES_MAX = 4096;
     private static final int PIECE_BYTES = 256 * 1024;
     private static final long RETRY_MS = 1000;
-    /**
-     * The port that INFO of the upstream shows. With a real one, Sentinel and clients would mistake this node for a replica, and the runner
-     * would search for the next primary of the upstream at this node.
-     */
-    private static final int NO_PORT = 0;
     private static final byte[] NEWLINE = {'\n'};
 
     /** The callbacks to the link. */
@@ -145,11 +139,12 @@ final class UpstreamReceiver implements AutoCloseable {
             connection = upstream;
             long askedNanos = services.clock().nanos();
             boolean compressed = introduce(upstream);
-            Step answer = psync(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
-                    : new Wish(null, -1, false));
+            Step answer = BlockingSync.perform(upstream, plan.login(),
+                    continues && known != null ? new Wish(known.id(), known.log().end() + 1, false) : new Wish(null, -1, false));
             handshakeDone = true;
             listener.connected();
-            try (ReadableByteChannel stream = compressed ? PlainChannel.ofCommands(upstream) : upstream) {
+            try (ReplyReader stream = compressed
+                    ? ReplyReader.of(PlainChannel.ofCommands(upstream), ByteBuffer.allocateDirect(PIECE_BYTES)) : upstream) {
                 Copy current;
                 if (answer instanceof Step.FullSync(String id, long offset)) {
                     lineage.admit(primary, id);
@@ -178,24 +173,6 @@ final class UpstreamReceiver implements AutoCloseable {
         services.log().notice("Following " + servers.current() + " from offset " + current.log().end() + " on");
     }
 
-    /** Performs the handshake of a replica, up to the reply to PSYNC. */
-    private Step psync(ByteConnection upstream, Wish wish) throws IOException {
-        Handshake handshake = new Handshake(new Introduction(plan.login(), NO_PORT, ""), wish);
-        upstream.send(handshake.opening());
-        while (true) {
-            Step step = handshake.answered(upstream.line(LINE_BYTES_MAX));
-            switch (step) {
-                case Step.Send(byte[] requests) -> upstream.send(requests);
-                case Step.Wait _ -> { }
-                case Step.Retry(String reason) -> throw new IOException(reason);
-                case Step.Refuse(String reason) -> throw new IOException(reason);
-                case Step.FullSync _, Step.Continue _ -> {
-                    return step;
-                }
-            }
-        }
-    }
-
     /**
      * Asks a Granary node not to count this connection as a replica, as for backups. Other servers reply with an error. A standby also
      * announces that it is distant: it requests a compressed log, and a backlog that bridges a network outage. Returns whether the
@@ -204,8 +181,8 @@ final class UpstreamReceiver implements AutoCloseable {
     private boolean introduce(ByteConnection upstream) throws IOException {
         Login login = plan.login();
         if (!login.isEmpty()) {
-            upstream.send(login.request());
-            upstream.line(LINE_BYTES_MAX);
+            upstream.sendEncoded(login.request());
+            upstream.line();
         }
         boolean distant = plan.isOfPair();
         List<String> words = new ArrayList<>(List.of("REPLCONF", "backup", "1"));
@@ -215,30 +192,30 @@ final class UpstreamReceiver implements AutoCloseable {
         if (Codec.areAllAvailable()) {
             words.addAll(List.of("capa", Handshake.capability(Codec.ZSTD)));
         }
-        upstream.send(RequestEncoder.encode(words.toArray(String[]::new)));
-        return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
+        upstream.sendEncoded(RequestEncoder.encode(words.toArray(String[]::new)));
+        return upstream.line().equals("+OK") && distant;
     }
 
-    private void receiveSnapshot(ReadableByteChannel upstream, Copy current) throws IOException {
+    private void receiveSnapshot(ReplyReader upstream, Copy current) throws IOException {
         copy = current;
         problem = null;
         services.threads().startVirtual("follow-keys", () -> current.keysTotal(servers.keys()));
         ReceivedSnapshot snapshot = Objects.requireNonNull(current.snapshot());
-        String announcement = ReceivedSnapshot.announcement(upstream);
+        String announcement = upstream.line();
         services.log().notice("Copying the data of " + servers.current() + " at offset " + current.log().end());
         snapshotNanos = services.clock().nanos();
         snapshot.receive(announcement, upstream, disk());
         current.writeJournal();
     }
 
-    private void receiveLog(ReadableByteChannel upstream, Copy current) throws IOException {
+    private void receiveLog(ReplyReader upstream, Copy current) throws IOException {
         acknowledge();
-        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         DiskSpaceGuard disk = disk();
         AckRequests ackRequests = new AckRequests();
         while (!closed) {
-            disk.await(upstream.read(piece.clear()));
-            boolean asked = ackRequests.areIn(piece.flip());
+            ByteBuffer piece = upstream.read(Long.MAX_VALUE);
+            disk.await(piece.remaining());
+            boolean asked = ackRequests.areIn(piece);
             current.log().append(piece);
             if (asked) {
                 acknowledge();
@@ -293,7 +270,7 @@ final class UpstreamReceiver implements AutoCloseable {
         Copy current = copy;
         if (open != null && (handshakeDone || open.silentMs() > Handshake.PROBE_AFTER_MS)) {
             try {
-                open.send(streams && current != null
+                open.sendEncoded(streams && current != null
                         ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(current))) : NEWLINE);
             } catch (IOException _) {
                 // the thread that reads from the connection learns of it as well

@@ -4,7 +4,6 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.network.ByteConnection;
 import io.granary.node.network.Login;
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
 import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
@@ -23,7 +22,6 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamSlots implements AutoCloseable {
 
-    private static final int PIECE_BYTES = 64 * 1024;
-    private static final int LINE_BYTES_MAX = 4096;
     /** The names of the keys of a slot may take this fraction of the heap. */
     private static final int HEAP_PARTS_OF_SLOT = 8;
     private static final int DEPTH_MAX = 4;
@@ -52,9 +48,6 @@ final class UpstreamSlots implements AutoCloseable {
     private static final SlotTags TAGS = new SlotTags();
 
     private final ByteConnection connection;
-    private final FrameDecoder decoder = new FrameDecoder((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT),
-            DEPTH_MAX);
-    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
     private final NativeBytes payload;
     /** The keys of the last reply whose values have not been read. */
     private final Deque<Name> unread = new ArrayDeque<>();
@@ -125,19 +118,20 @@ final class UpstreamSlots implements AutoCloseable {
     /** @param connection a new one, which this object closes */
     UpstreamSlots(ByteConnection connection, FollowPlan plan) throws IOException {
         this.connection = connection;
+        connection.limitFrames((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT), DEPTH_MAX);
         payload = new NativeBytes();
         hasNotes = plan.isOfPair();
         try {
             Login login = plan.login();
             if (!login.isEmpty()) {
-                connection.send(login.request());
+                connection.sendEncoded(login.request());
                 next();
             }
-            connection.send(RequestEncoder.encode("INFO", "server"));
+            connection.sendEncoded(RequestEncoder.encode("INFO", "server"));
             hasExpiryTimes = UpstreamServers.version(UpstreamServers.parseInfo(next().text()).get("redis_version"))
                     >= VERSION_WITH_EXPIRY_TIMES;
             lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
-            connection.send(RequestEncoder.encode("INFO", "keyspace"));
+            connection.sendEncoded(RequestEncoder.encode("INFO", "keyspace"));
             databases = databases(next());
         } catch (IOException failure) {
             close();
@@ -161,33 +155,11 @@ final class UpstreamSlots implements AutoCloseable {
         return databases;
     }
 
-    private String line() throws IOException {
-        return connection.line(LINE_BYTES_MAX);
-    }
-
-    /** Reads one reply, and no byte after it. */
     private Frame next() throws IOException {
         try {
-            Frame frame = null;
-            while (frame == null) {
-                String line = line();
-                decoder.feed((line + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
-                frame = decoder.next();
-                if (frame == null && line.matches(STRING)) {
-                    read(Long.parseLong(line.substring(1)) + 2, decoder::feed);
-                    frame = decoder.next();
-                }
-            }
-            return frame;
+            return connection.frame();
         } catch (ProtocolException malformed) {
             throw new TooLarge("the names of the keys of a slot are too long: " + malformed.getMessage());
-        }
-    }
-
-    private void read(long length, Consumer<ByteBuffer> pieces) throws IOException {
-        for (long left = length; left > 0; ) {
-            left -= connection.read(piece.clear().limit((int) Math.min(PIECE_BYTES, left)));
-            pieces.accept(piece.flip());
         }
     }
 
@@ -203,7 +175,7 @@ final class UpstreamSlots implements AutoCloseable {
                 names.writeBytes(namesOf(slot));
             }
         }
-        connection.send(names.toByteArray());
+        connection.sendEncoded(names.toByteArray());
         List<SlotQuery> queries = new ArrayList<>();
         int keys = 0;
         for (int slot : slots) {
@@ -225,7 +197,7 @@ final class UpstreamSlots implements AutoCloseable {
             }
         }
         for (SlotQuery query : queries) {
-            connection.send(values(query));
+            connection.sendEncoded(values(query));
         }
         return queries;
     }
@@ -312,7 +284,7 @@ final class UpstreamSlots implements AutoCloseable {
                 reason = reply.text();
             }
         }
-        if (line().startsWith("-")) {
+        if (connection.line().startsWith("-")) {
             return null;
         }
         require(next());
@@ -347,11 +319,9 @@ final class UpstreamSlots implements AutoCloseable {
             long lifetimeMs = Long.parseLong(require(next()).text());
             boolean blessed = hasNotes && !note().isEmpty();
             List<Frame> limit = hasNotes ? note() : List.of();
-            String line = line();
+            String line = connection.line();
             if (line.matches(STRING)) {
-                payload.clear();
-                read(Long.parseLong(line.substring(1)), bytes -> payload.append(MemorySegment.ofBuffer(bytes), 0, bytes.remaining()));
-                line();
+                connection.readString(Long.parseLong(line.substring(1)), payload);
                 return new Value(name.database(), name.key(), payload.segment().asSlice(0, payload.length()),
                         lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs, blessed,
                         limit.isEmpty() ? null : new CollectionLimit(limit.getFirst().text().equals("MAXBYTES"),
