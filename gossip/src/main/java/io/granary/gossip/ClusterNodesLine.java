@@ -37,9 +37,9 @@ public record ClusterNodesLine(
         // fields such as name=value may follow the host name, or replace it
         String hostname = addressParts.length > 1 && !addressParts[1].contains("=") ? addressParts[1] : "";
         String[] ports = addressParts[0].split("@", -1);
-        int colon = ports[0].lastIndexOf(':');
+        HostPort client = HostPort.split(ports[0]);
         List<String> slots = List.of(fields).subList(FIELDS_BEFORE_SLOTS, fields.length);
-        return new ClusterNodesLine(fields[0], ports[0].substring(0, Math.max(0, colon)), port(ports[0].substring(colon + 1), 0),
+        return new ClusterNodesLine(fields[0], client.host(), port(client.port(), 0),
                 ports.length > 1 ? port(ports[1], -1) : -1, hostname, Set.copyOf(List.of(fields[2].split(",", -1))), fields[3],
                 Long.parseLong(fields[6]), fields[7].equals("connected"),
                 slots.stream().filter(field -> !field.startsWith("[")).map(SlotRange::parse).toList(),

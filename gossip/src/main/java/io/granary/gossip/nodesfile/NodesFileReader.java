@@ -1,5 +1,6 @@
 package io.granary.gossip.nodesfile;
 
+import io.granary.gossip.HostPort;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
@@ -300,16 +301,15 @@ final class NodesFileReader {
         Address address = new Address();
         String[] parts = column.split(",", -1);
         int at = parts[0].indexOf('@');
-        String client = at < 0 ? parts[0] : parts[0].substring(0, at);
-        int colon = client.lastIndexOf(':');
-        if (colon < 0) {
+        HostPort client = HostPort.split(at < 0 ? parts[0] : parts[0].substring(0, at));
+        if (!client.hasColon()) {
             throw new Corrupt("address '" + column + "'");
         }
         // A start script that edits this column may have left its placeholder here, such as ${POD_IP}. The nodes learn their addresses
         // from each other.
-        String ip = client.substring(0, colon);
+        String ip = client.host();
         address.ip = Names.isAddress(ip) ? ip : "";
-        address.port = (int) number(client.substring(colon + 1), 65535);
+        address.port = (int) number(client.port(), 65535);
         address.busPort = at < 0 ? address.port + 10000 : (int) number(parts[0].substring(at + 1), 65535);
         if (parts.length > 1) {
             address.hostname = parts[1];

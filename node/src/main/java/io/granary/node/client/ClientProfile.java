@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import io.granary.gossip.HostPort;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.netty.channel.Channel;
@@ -110,10 +111,15 @@ public final class ClientProfile {
         return channel instanceof UnixChannel unix ? unix.fd().intValue() : -1;
     }
 
+    /** The host of {@link #address}, without brackets. */
+    public String hostText() {
+        HostPort parts = HostPort.split(address());
+        return parts.hasColon() ? parts.bareHost() : address();
+    }
+
     static String text(SocketAddress address) {
         if (address instanceof InetSocketAddress inet) {
-            String host = NetUtil.toAddressString(inet.getAddress());
-            return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + inet.getPort();
+            return HostPort.join(NetUtil.toAddressString(inet.getAddress()), inet.getPort());
         }
         return "?:0";
     }

@@ -7,6 +7,7 @@ import static io.granary.slots.command.CommandFlag.NO_ASYNC_LOADING;
 import static io.granary.slots.command.CommandFlag.STALE;
 import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 
+import io.granary.gossip.HostPort;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.node.system.IpAddress;
@@ -187,13 +188,12 @@ public final class ClusterMembershipCommands {
 
     private void join(SlotCall call) {
         String address = call.request().toText(1);
-        int colon = address.lastIndexOf(':');
-        String digits = address.substring(colon + 1);
-        if (colon < 1 || !digits.matches("[0-9]{1,5}")) {
+        HostPort parts = HostPort.split(address);
+        if (parts.host().isEmpty() || !parts.port().matches("[0-9]{1,5}")) {
             throw Errors.err("Invalid node address specified: " + address);
         }
-        int port = Integer.parseInt(digits);
-        replies.ok(call, new OperatorRequest.Meet(ip(address.substring(0, colon), port), port, port + BUS_PORT_DISTANCE));
+        int port = Integer.parseInt(parts.port());
+        replies.ok(call, new OperatorRequest.Meet(ip(parts.host(), port), port, port + BUS_PORT_DISTANCE));
     }
 
     /** Forgets a node that is named by its id or, since ids are long, by {@code host:port}. */

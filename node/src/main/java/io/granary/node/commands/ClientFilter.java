@@ -99,7 +99,7 @@ final class ClientFilter {
             case "USER" -> equal(knownUser(call, text), ClientProfile::user);
             case "ADDR" -> equal(text, ClientProfile::address);
             case "LADDR" -> equal(text, ClientProfile::localAddress);
-            case "IP" -> equal(text, ClientFilter::ip);
+            case "IP" -> equal(text, ClientProfile::hostText);
             case "NAME" -> equal(text, ClientProfile::name);
             case "LIB-NAME" -> equal(text, ClientProfile::libraryName);
             case "LIB-VER" -> equal(text, ClientProfile::libraryVersion);
@@ -169,13 +169,6 @@ final class ClientFilter {
             throw Errors.err(refusal);
         }
         return database;
-    }
-
-    private static String ip(ClientProfile profile) {
-        String address = profile.address();
-        int colon = address.lastIndexOf(':');
-        String ip = colon < 0 ? address : address.substring(0, colon);
-        return ip.startsWith("[") && ip.endsWith("]") ? ip.substring(1, ip.length() - 1) : ip;
     }
 
     /** The matching clients of the caller's server, by ascending id. A node in a cluster may have further servers. */

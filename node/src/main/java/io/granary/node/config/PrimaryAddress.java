@@ -1,5 +1,6 @@
 package io.granary.node.config;
 
+import io.granary.gossip.HostPort;
 import java.util.List;
 
 /** The syntax of {@code replicaof}: host and port of the primary, or {@code no one}. */
@@ -23,8 +24,8 @@ final class PrimaryAddress implements ValueSyntax {
 
     /** {@code host:port}, the spelling of Duva's flag. */
     private static List<String> hostAndPort(String word) {
-        int colon = word.lastIndexOf(':');
-        return colon > 0 ? List.of(word.substring(0, colon), word.substring(colon + 1)) : List.of(word);
+        HostPort parts = HostPort.split(word);
+        return parts.host().isEmpty() ? List.of(word) : List.of(parts.host(), parts.port());
     }
 
     @Override

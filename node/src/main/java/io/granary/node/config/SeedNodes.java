@@ -1,5 +1,6 @@
 package io.granary.node.config;
 
+import io.granary.gossip.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,7 +17,7 @@ public final class SeedNodes implements ValueSyntax {
     public record Seed(String host, int port) {
         @Override
         public String toString() {
-            return (host.indexOf(':') < 0 ? host : '[' + host + ']') + ':' + port;
+            return HostPort.join(host, port);
         }
     }
 
@@ -24,11 +25,8 @@ public final class SeedNodes implements ValueSyntax {
     public static List<Seed> of(String value) {
         List<Seed> seeds = new ArrayList<>();
         for (String word : value.isEmpty() ? new String[0] : value.split(",")) {
-            int colon = word.lastIndexOf(':');
-            String host = word.substring(0, colon);
-            boolean brackets = host.startsWith("[");
-            seeds.add(new Seed(brackets ? host.substring(1, host.length() - 1) : host,
-                    Integer.parseInt(word.substring(colon + 1))));
+            HostPort parts = HostPort.split(word);
+            seeds.add(new Seed(parts.bareHost(), Integer.parseInt(parts.port())));
         }
         return seeds;
     }
@@ -52,11 +50,9 @@ public final class SeedNodes implements ValueSyntax {
     }
 
     private static void check(String word) throws BadValueException {
-        int colon = word.lastIndexOf(':');
-        String host = colon < 0 ? "" : word.substring(0, colon);
-        NumberText port = new NumberText(word.substring(colon + 1));
-        boolean brackets = host.startsWith("[") && host.endsWith("]");
-        boolean isHost = !host.isEmpty() && (brackets ? host.length() > 2 : host.indexOf(':') < 0);
+        HostPort parts = HostPort.split(word);
+        NumberText port = new NumberText(parts.port());
+        boolean isHost = !parts.bareHost().isEmpty() && (parts.hasBrackets() || parts.host().indexOf(':') < 0);
         if (!isHost || !port.readBetween(1, PORT_MOST)) {
             throw new BadValueException("'" + word + "' is not a host and a port, like node1:6379");
         }

@@ -1,5 +1,6 @@
 package io.granary.node.info;
 
+import io.granary.gossip.HostPort;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Intact;
@@ -126,9 +127,8 @@ public record ReplicationSection(
     private void tooSlow(InfoWriter out) {
         int index = 0;
         for (Map.Entry<String, Long> slow : replicas.tooSlow().entrySet()) {
-            String name = slow.getKey();
-            int colon = name.lastIndexOf(':');
-            out.parts("slow_slave" + index++, Part.of("ip", name.substring(0, colon)), Part.of("port", name.substring(colon + 1)),
+            HostPort name = HostPort.split(slow.getKey());
+            out.parts("slow_slave" + index++, Part.of("ip", name.host()), Part.of("port", name.port()),
                     Part.of("waiting_bytes", slow.getValue()));
         }
     }

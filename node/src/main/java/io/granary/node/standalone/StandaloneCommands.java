@@ -9,6 +9,7 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.SKIP_SLOWLOG;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.gossip.HostPort;
 import io.granary.gossip.NodeId;
 import io.granary.node.client.CertificateLogin;
 import io.granary.node.client.ClientProfile;
@@ -175,11 +176,10 @@ public final class StandaloneCommands {
     }
 
     private ClientProfile profile(Channel channel, String address, boolean secured, long nowMs) {
-        int colon = address.lastIndexOf(':');
+        HostPort parts = HostPort.split(address);
         // no regular expressions: a new client waits for this code, which a young process still interprets
-        boolean brackets = colon > 1 && address.charAt(0) == '[' && address.charAt(colon - 1) == ']';
-        InetAddress host = colon < 0 ? null : IpAddress.parse(brackets ? address.substring(1, colon - 1) : address.substring(0, colon));
-        if (host == null || colon == address.length() - 1 || !address.chars().skip(colon + 1L).allMatch(Character::isDigit)) {
+        InetAddress host = parts.hasColon() ? IpAddress.parse(parts.bareHost()) : null;
+        if (host == null || parts.port().isEmpty() || !parts.port().chars().allMatch(Character::isDigit)) {
             throw Errors.err("invalid address of a client");
         }
         return ClientProfile.ofOtherNode(channel, address, host, secured, sharedPort, nowMs);

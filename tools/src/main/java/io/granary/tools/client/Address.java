@@ -1,6 +1,7 @@
 package io.granary.tools.client;
 
 import com.google.common.net.HostAndPort;
+import io.granary.gossip.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
@@ -37,17 +38,16 @@ public record Address(String host, int port, @Nullable Identity expected) {
 
     /** Reads {@code host:port}, {@code [v6]:port}, {@code :port} or {@code port}. Without a host, the address is on this machine. */
     public static Address parse(String text) {
-        int colon = text.lastIndexOf(':');
+        HostPort parts = HostPort.split(text);
         try {
-            HostAndPort place = HostAndPort.fromParts(
-                    colon <= 0 ? LOOPBACK : text.substring(0, colon), Integer.parseInt(text.substring(colon + 1)));
+            HostAndPort place = HostAndPort.fromParts(parts.host().isEmpty() ? LOOPBACK : parts.host(), Integer.parseInt(parts.port()));
             if (place.getPort() != UNKNOWN) {
                 return new Address(place.getHost(), place.getPort());
             }
         } catch (IllegalArgumentException _) {
             // as any other text that is none
         }
-        boolean onlyHost = text.endsWith("]") || (colon < 0 && !text.chars().allMatch(Character::isDigit));
+        boolean onlyHost = text.endsWith("]") || (!parts.hasColon() && !text.chars().allMatch(Character::isDigit));
         throw new IllegalArgumentException("not an address: " + text + (onlyHost ? " has no port; use HOST:PORT" : ""));
     }
 

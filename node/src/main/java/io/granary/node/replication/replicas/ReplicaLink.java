@@ -152,10 +152,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         if (!terms.address().isEmpty()) {
             return terms.address();
         }
-        String peer = session.profile().address();
-        int colon = peer.lastIndexOf(':');
-        String host = colon < 0 ? peer : peer.substring(0, colon);
-        return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+        return session.profile().hostText();
     }
 
     /** The port on which the replica serves clients; 0 if it has not told it. */

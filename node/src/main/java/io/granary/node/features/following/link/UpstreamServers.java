@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.gossip.HostPort;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.network.NodeConnection;
 import java.io.IOException;
@@ -55,8 +56,8 @@ public final class UpstreamServers implements AutoCloseable {
         public static List<Server> parse(String text) {
             List<Server> servers = new ArrayList<>();
             for (String each : text.split(" ")) {
-                int colon = each.lastIndexOf(':');
-                Server server = colon < 0 ? null : of(each.substring(0, colon), each.substring(colon + 1));
+                HostPort parts = HostPort.split(each);
+                Server server = parts.hasColon() ? of(parts.host(), parts.port()) : null;
                 if (server != null) {
                     servers.add(server);
                 }
