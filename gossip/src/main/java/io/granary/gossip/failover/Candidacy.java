@@ -1,5 +1,6 @@
 package io.granary.gossip.failover;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.FailoverMode;
@@ -15,8 +16,7 @@ import java.util.Set;
 /** One election in which this replica is a candidate: its epoch, the timing of its vote requests, and the votes received. */
 final class Candidacy {
 
-    private static final long INITIAL_BACKOFF_MS = 100;
-    private static final long MAX_BACKOFF_MS = 2000;
+    private static final Backoff RETRY_MS = new Backoff(100, 2000);
 
     /**
      * After a competing election has superseded this one, the candidate waits this long and a round trip from its vote request, plus a
@@ -53,7 +53,7 @@ final class Candidacy {
     private final Set<Node> competitors = new HashSet<>();
 
     private int supersededTimeoutMs;
-    private long backoffMs = INITIAL_BACKOFF_MS;
+    private long backoffMs = RETRY_MS.first();
     private long nextRetryMs;
     private boolean ended;
 
@@ -104,7 +104,7 @@ final class Candidacy {
     }
 
     void retry() {
-        backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
+        backoffMs = RETRY_MS.after(backoffMs);
         nextRetryMs = state.nowMs + backoffMs;
         if (!isSuperseded()) {
             requestVotes(state.voters.all().stream().filter(node -> !voters.containsKey(node)).toList());

@@ -1,5 +1,6 @@
 package io.granary.gossip.members;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.state.ClusterState;
@@ -27,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Links {
 
-    private static final long INITIAL_BACKOFF_MS = 100;
-    private static final long MAX_BACKOFF_MS = 1600;
+    private static final Backoff RETRY_MS = new Backoff(100, 1600);
     private static final int MAX_CONNECTS_PER_TICK = 64;
 
     /** A broken connection is replaced at once if it has lasted for this time, otherwise with the next tick. */
@@ -51,7 +51,7 @@ public final class Links {
         static final Retry AT_ONCE = new Retry(0, 0);
 
         Retry next(long nowMs) {
-            long nextMs = Math.clamp(delayMs * 2, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
+            long nextMs = RETRY_MS.after(delayMs);
             return new Retry(nowMs + nextMs, nextMs);
         }
     }

@@ -1,5 +1,6 @@
 package io.granary.node.aof;
 
+import io.granary.gossip.Backoff;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.DiskSpace;
 import io.granary.node.system.Clock;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class RewriteSchedule {
 
     private static final int FAILURES_MAX = 3;
-    private static final long DELAY_MINUTES_MAX = 60;
+    private static final Backoff DELAY_MINUTES = new Backoff(1, 60);
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long IMPORT_NANOS_MAX = 2 * MINUTE_NANOS;
     private static final int PERCENT = 100;
@@ -101,7 +102,7 @@ final class RewriteSchedule {
         if (waitsUntilNanos != 0) {
             return clock.nanos() - waitsUntilNanos < 0;
         }
-        delayMinutes = delayMinutes == 0 ? 1 : Math.min(DELAY_MINUTES_MAX, 2 * delayMinutes);
+        delayMinutes = DELAY_MINUTES.after(delayMinutes);
         waitsUntilNanos = clock.nanos() + delayMinutes * MINUTE_NANOS;
         log.warning("Background AOF rewrite has repeatedly failed and triggered the limit, will retry in " + delayMinutes
                 + " minutes");

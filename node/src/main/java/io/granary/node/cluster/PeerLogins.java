@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -53,7 +54,7 @@ public final class PeerLogins implements ProblemSource {
     public static final long PERIOD_MS = 1000;
 
     private static final int PAUSE_S_AFTER_START = 4;
-    private static final int PAUSE_S_MAX = 60;
+    private static final Backoff PAUSE_S = new Backoff(1, 60);
     /** An operator who has fixed another node wants to see the problem disappear quickly. */
     private static final int PAUSE_S_AFTER_REFUSAL = 2;
 
@@ -108,7 +109,7 @@ public final class PeerLogins implements ProblemSource {
     /** Called when the node has loaded its users and certificates. */
     public void start() {
         tried = secrets();
-        pauseS = isOpen(tried) ? PAUSE_S_MAX : PAUSE_S_AFTER_START;
+        pauseS = isOpen(tried) ? (int) PAUSE_S.most() : PAUSE_S_AFTER_START;
         connector.onRefusal((node, refusal) -> {
             Peer peer = chosen.get(node.address());
             if (peer != null) {
@@ -143,7 +144,7 @@ public final class PeerLogins implements ProblemSource {
         if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
                 && !current.isEmpty()) {
             waitedS = 0;
-            pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
+            pauseS = (int) PAUSE_S.after(pauseS);
             due.addAll(current.keySet());
         }
         due.retainAll(current.keySet());

@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import io.granary.gossip.Backoff;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadedRdb;
@@ -24,12 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicationClient {
 
-    private static final long RETRY_MS = 100;
-    private static final long RETRY_MS_MAX = 1000;
-    private static final long ERROR_RETRY_MS = 250;
-    private static final long ERROR_RETRY_MS_MAX = 32_000;
-    /** The maximum backoff if the stream fails repeatedly, as with a primary that sends commands of a newer version. */
-    private static final long STREAM_RETRY_MS_MAX = 3_600_000;
+    private static final Backoff RETRY_MS = new Backoff(100, 1000);
+    private static final Backoff ERROR_RETRY_MS = new Backoff(250, 32_000);
+    /** The backoff if the stream fails repeatedly, as with a primary that sends commands of a newer version. */
+    private static final Backoff STREAM_RETRY_MS = new Backoff(250, 3_600_000);
 
     /** If a link was up for this long, its loss does not count as a repeated failure. */
     private static final long STABLE_MS = 60_000;
@@ -177,7 +176,7 @@ final class ReplicationClient {
 
     private void connect() {
         if (!stopped && replication.postponesSync()) {
-            scheduleAttempt(RETRY_MS_MAX);
+            scheduleAttempt(RETRY_MS.most());
             return;
         }
         InetSocketAddress address = new InetSocketAddress(host, port);
@@ -231,7 +230,7 @@ final class ReplicationClient {
                 return;
             }
             faults = upMs > STABLE_MS ? 0 : faults;
-            retries = upMs > RETRY_MS_MAX ? 0 : retries;
+            retries = upMs > RETRY_MS.most() ? 0 : retries;
             delayMs = delayMs(end, wasUp, upMs);
             logEnd(end, wasUp, delayMs);
             rejected = takesOver && (end.kind() == LinkEnd.Kind.LATER || end.kind() == LinkEnd.Kind.FAULT);
@@ -249,18 +248,18 @@ final class ReplicationClient {
 
     private long delayMs(LinkEnd end, boolean wasUp, long upMs) {
         return switch (end.kind()) {
-            case LOST, LATER, SUPERSEDED -> upMs > RETRY_MS_MAX ? 0 : Math.min(RETRY_MS_MAX, RETRY_MS << Math.min(retries++, 10));
+            case LOST, LATER, SUPERSEDED -> upMs > RETRY_MS.most() ? 0 : RETRY_MS.doubled(retries++);
             case FAULT, NEEDS_FULL_SYNC -> {
                 long offset = replication.offset();
                 // the stream has failed twice at the same offset, or this node is out of memory: a full sync may succeed instead
                 needsFullSync |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || replication.isFull()));
                 faultOffset = offset;
-                long backoffMs = Math.min(ERROR_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(faults++, 10));
+                long backoffMs = ERROR_RETRY_MS.doubled(faults++);
                 if (!wasUp) {
                     yield backoffMs;
                 }
-                failedStreams = upMs > STREAM_RETRY_MS_MAX ? 0 : failedStreams;
-                yield Math.max(backoffMs, Math.min(STREAM_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(2 * failedStreams++, 20)));
+                failedStreams = upMs > STREAM_RETRY_MS.most() ? 0 : failedStreams;
+                yield Math.max(backoffMs, STREAM_RETRY_MS.doubled(2 * failedStreams++));
             }
         };
     }

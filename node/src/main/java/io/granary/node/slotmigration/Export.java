@@ -1,5 +1,6 @@
 package io.granary.node.slotmigration;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.ConnectionCompressor;
@@ -46,8 +47,7 @@ final class Export implements Runnable {
     static final String NOT_OWNED = "Slots are no longer owned by myself";
 
     /** How long writes may wait for the target's answer to END. The time doubles with each try, so that slow machines succeed, too. */
-    private static final int PAUSE_MS_FIRST = 1000;
-    private static final int PAUSE_MS_MAX = 8000;
+    private static final Backoff PAUSE_MS = new Backoff(1000, 8000);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** How long the hand-over waits for running MIGRATE commands while writes to the slots are paused. */
@@ -66,7 +66,7 @@ final class Export implements Runnable {
     private final @Nullable Login login;
     private final TargetTimeout timeout;
 
-    private int pauseMs = PAUSE_MS_FIRST;
+    private int pauseMs = (int) PAUSE_MS.first();
     /** When the first try of the hand-over has failed, in nanoseconds of the clock; 0 if none has. */
     private long lateSinceNanos;
     private String lateReason = "";
@@ -348,7 +348,7 @@ final class Export implements Runnable {
     private void postpone(String reason) throws GivenUp {
         if (job.state() == JobState.FAILOVER_PAUSED) {
             releaseWrites();
-            pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+            pauseMs = (int) PAUSE_MS.after(pauseMs);
         }
         if (lateSinceNanos == 0) {
             lateSinceNanos = services.clock().nanos() | 1;

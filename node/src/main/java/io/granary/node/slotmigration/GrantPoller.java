@@ -1,5 +1,6 @@
 package io.granary.node.slotmigration;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.HandOvers;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
@@ -16,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrantPoller {
 
-    private static final long RETRY_MS = 20;
-    private static final long RETRY_MS_MAX = 1000;
+    private static final Backoff RETRY_MS = new Backoff(20, 1000);
 
     /**
      * After this time without an answer, the present primary of the shard is asked. It may be another node now, and writes to the slots
@@ -65,7 +65,7 @@ final class GrantPoller {
      */
     void settle(MigrationJob job, long epoch, @Nullable NodeConnection ready) throws InterruptedException {
         NodeConnection first = ready;
-        long waitMs = RETRY_MS;
+        long waitMs = RETRY_MS.first();
         boolean claimed = false;
         while (!closed) {
             if (!isOpen(job)) {
@@ -97,7 +97,7 @@ final class GrantPoller {
             }
             first = null;
             TimeUnit.MILLISECONDS.sleep(waitMs);
-            waitMs = Math.min(RETRY_MS_MAX, waitMs * 2);
+            waitMs = RETRY_MS.after(waitMs);
         }
     }
 

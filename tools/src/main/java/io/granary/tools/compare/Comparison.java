@@ -1,5 +1,6 @@
 package io.granary.tools.compare;
 
+import io.granary.gossip.Backoff;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Deadline;
@@ -32,7 +33,7 @@ public final class Comparison {
     private static final int JOBS_AT_ONCE = 8;
     private static final long PAUSE_MS = 250;
     private static final long FIRST_WAIT_MS = 2000;
-    private static final long POLL_MS_MAX = 64;
+    private static final Backoff POLL_MS = new Backoff(1, 64);
 
     private record Place(String subject, int slot) {}
 
@@ -155,7 +156,7 @@ public final class Comparison {
 
     private static @Nullable List<Frame> await(ComparedNode copy, Deadline attempt) throws IOException {
         List<Frame> digests = copy.digests();
-        for (long pauseMs = 1; digests == null && !attempt.passed(); pauseMs = Math.min(POLL_MS_MAX, 2 * pauseMs)) {
+        for (long pauseMs = POLL_MS.first(); digests == null && !attempt.passed(); pauseMs = POLL_MS.after(pauseMs)) {
             Deadline.pause(pauseMs);
             digests = copy.digests();
         }

@@ -1,5 +1,6 @@
 package io.granary.tools.move;
 
+import io.granary.gossip.Backoff;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -32,8 +33,7 @@ final class Migrations implements Way {
     /** A cache cannot evict the keys of a running migration, so they take at most the fraction that capacity checks leave free. */
     private static final int CACHE_DIVISOR = 20;
     private static final int TRIES = 3;
-    private static final int LEAST_WAIT_MS = 5;
-    private static final int MOST_WAIT_MS = 20;
+    private static final Backoff POLL_MS = new Backoff(5, 20);
 
     private final Access access;
     private final SlotCosts keys;
@@ -213,7 +213,7 @@ final class Migrations implements Way {
     MigrationJob await(Connection source, NodeReport target, String name, Consumer<MigrationJob> seen) throws IOException {
         Deadline patience = Deadline.inMs(access.timeoutMs());
         MigrationJob last = null;
-        int waitMs = LEAST_WAIT_MS;
+        long waitMs = POLL_MS.first();
         while (true) {
             Optional<MigrationJob> now =
                     jobs(source, target).stream().filter(job -> job.name().equals(name)).findFirst();
@@ -231,7 +231,7 @@ final class Migrations implements Way {
             patience = now.get().equals(last) ? patience : Deadline.inMs(access.timeoutMs());
             last = now.get();
             Deadline.pause(waitMs, "interrupted while slots were moved");
-            waitMs = Math.min(MOST_WAIT_MS, waitMs * 2);
+            waitMs = POLL_MS.after(waitMs);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.features.source;
 
+import io.granary.gossip.Backoff;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
@@ -45,8 +46,7 @@ final class ChangeWriter {
     private static final long BATCH_BYTES = 8L * 1024 * 1024;
     /** How often all slots are searched for changes that another node has left. */
     private static final long SEARCH_MS = 1000;
-    private static final long RETRY_MS_MIN = 50;
-    private static final long RETRY_MS_MAX = 1000;
+    private static final Backoff RETRY_MS = new Backoff(50, 1000);
 
     private final KeySource source;
     private final ChangeQueue queue;
@@ -100,7 +100,7 @@ final class ChangeWriter {
             if (search(commands) && queue.size() == 0) {
                 client.answer(ReplyWriter::ok);
             } else if (!gone.getAsBoolean()) {
-                threads.storeAfter(RETRY_MS_MIN, _ -> awaitEmpty(client, gone));
+                threads.storeAfter(RETRY_MS.first(), _ -> awaitEmpty(client, gone));
             }
         });
     }
@@ -127,22 +127,22 @@ final class ChangeWriter {
                 // the node stops
             } catch (RuntimeException | Error fault) {
                 faults.report("the changes for the source " + source.definition().name(), fault);
-                threads.storeAfter(RETRY_MS_MAX, _ -> repeat(next, pause));
+                threads.storeAfter(RETRY_MS.most(), _ -> repeat(next, pause));
             }
         });
     }
 
     private void write(Function<BackgroundCommands, List<Entry>> next, Pause pause) throws InterruptedException {
-        long retryMs = RETRY_MS_MIN;
+        long retryMs = RETRY_MS.first();
         while (!Thread.currentThread().isInterrupted()) {
             List<Entry> batch = source.paused() ? List.of() : threads.compute(next);
             if (batch.isEmpty()) {
                 pause.await();
             } else if (write(batch)) {
-                retryMs = RETRY_MS_MIN;
+                retryMs = RETRY_MS.first();
             } else {
                 Thread.sleep(retryMs);
-                retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+                retryMs = RETRY_MS.after(retryMs);
             }
         }
     }

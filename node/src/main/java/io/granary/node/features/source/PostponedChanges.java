@@ -1,5 +1,6 @@
 package io.granary.node.features.source;
 
+import io.granary.gossip.Backoff;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,8 +14,7 @@ import java.util.function.LongSupplier;
  */
 final class PostponedChanges {
 
-    private static final long DELAY_MS_MIN = 50;
-    private static final long DELAY_MS_MAX = 5000;
+    private static final Backoff DELAY_MS = new Backoff(50, 5000);
     /** How long a change is repeated if the source does not say whether it will ever take it, but takes others. */
     static final long UNCLEAR_MS_MAX = 60_000;
     private static final int UNCLEAR_TRIES_MIN = 10;
@@ -70,7 +70,7 @@ final class PostponedChanges {
         if (tries >= UNCLEAR_TRIES_MIN && nowMs - sinceMs >= UNCLEAR_MS_MAX) {
             return false;
         }
-        long delayMs = before == null ? DELAY_MS_MIN : Math.min(2 * before.delayMs(), DELAY_MS_MAX);
+        long delayMs = DELAY_MS.after(before == null ? 0 : before.delayMs());
         Postponed after = new Postponed(key, slot, nowMs + delayMs, delayMs, tries, sinceMs);
         byKey.put(key, after);
         byTime.add(after);
@@ -98,7 +98,7 @@ final class PostponedChanges {
         while (!any) {
             any = !byTime.isEmpty();
             // 0 has no end
-            wait(any ? Math.clamp(byTime.first().untilMs() - unixMs.getAsLong(), DELAY_MS_MIN, DELAY_MS_MAX) : 0);
+            wait(any ? Math.clamp(byTime.first().untilMs() - unixMs.getAsLong(), DELAY_MS.first(), DELAY_MS.most()) : 0);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
@@ -31,8 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class CopySteps {
 
     private static final long IDLE_MS = 1000;
-    private static final long RETRY_MS_MAX = 1000;
-    private static final long RETRY_MS = 20;
+    private static final Backoff RETRY_MS = new Backoff(20, 1000);
 
     private final Copy copy;
     private final SnapshotNames names;
@@ -50,7 +50,7 @@ final class CopySteps {
     private final boolean compresses;
     private volatile @Nullable SnapshotSteps snapshot;
     private volatile @Nullable String problem;
-    private long backoffMs = RETRY_MS;
+    private long backoffMs = RETRY_MS.first();
     private String logged = "";
     /** Whether the last attempt has failed at an owner that is out of memory. */
     private boolean outOfMemory;
@@ -83,7 +83,7 @@ final class CopySteps {
         progress = new Progress(start, services.clock(), point -> {
             problem = null;
             logged = "";
-            backoffMs = RETRY_MS;
+            backoffMs = RETRY_MS.first();
             confirmed.accept(point);
         });
     }
@@ -106,7 +106,7 @@ final class CopySteps {
             } catch (IOException reason) {
                 shrunk = false;
                 if (!copy.isClosed()) {
-                    retry(String.valueOf(reason.getMessage()), RETRY_MS_MAX);
+                    retry(String.valueOf(reason.getMessage()), RETRY_MS.most());
                 }
             }
         }
@@ -128,14 +128,14 @@ final class CopySteps {
             // the next snapshot contains the result of this change. But a value of a snapshot would be rejected again
             case Rejected _ when progress.confirmed().stage() == Stage.LOG ->
                 throw new CopyFailure("the cluster cannot repeat a change of the source: " + refusal.text());
-            case Rejected _, Failed _ -> retry(refusal.text(), RETRY_MS_MAX);
+            case Rejected _, Failed _ -> retry(refusal.text(), RETRY_MS.most());
             case Retryable _ -> retry(refusal.text(), backoffMs);
         }
     }
 
     private void copyAgain(SlotSet lost) throws InterruptedException {
         progress.lose(lost);
-        Thread.sleep(RETRY_MS);
+        Thread.sleep(RETRY_MS.first());
     }
 
     /** Rewinds to a checkpoint before the steps that an owner has lost. */
@@ -163,7 +163,7 @@ final class CopySteps {
             services.log().notice("The changes of the followed server wait: " + services.log().userData(reason));
         }
         Thread.sleep(afterMs);
-        backoffMs = Math.min(RETRY_MS_MAX, 2 * backoffMs);
+        backoffMs = RETRY_MS.after(backoffMs);
     }
 
     private void send(ResumePoint from, Owners owners) throws IOException, CopyFailure, InterruptedException {

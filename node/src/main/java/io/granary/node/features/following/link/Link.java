@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.gossip.Backoff;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
@@ -36,8 +37,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
     private static final int PING_BYTES_MAX = 1024;
     private static final int BUSY_SECONDS = 4;
     /** Each new copy is expensive for the upstream, so they have an exponential backoff. */
-    private static final long NEW_COPY_MS = 5000;
-    private static final long NEW_COPY_MS_MAX = 600_000;
+    private static final Backoff NEW_COPY_MS = new Backoff(5000, 600_000);
 
     private final FollowPlan plan;
     private final UpstreamKind kind;
@@ -75,7 +75,7 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
     /** Identifies this run of the link. It is final before the receiver starts. */
     private String runner = UUID.randomUUID().toString();
     /** Only for the thread of the link. */
-    private long newCopyMs = NEW_COPY_MS / 2;
+    private long newCopyMs;
     /** Only for {@link #tick}. */
     private long lastArrivedBytes;
 
@@ -260,8 +260,8 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
         } catch (CopyFailure failure) {
             services.log().warning("The copy of " + name() + " has to begin again: " + services.log().userData(failure.reason()));
             copy.fail(failure.reason());
-            boolean lasted = copy.number() < FollowPlan.copyNumberAt(services.clock().unixMs() - 2 * NEW_COPY_MS_MAX);
-            newCopyMs = lasted ? NEW_COPY_MS : Math.min(NEW_COPY_MS_MAX, 2 * newCopyMs);
+            boolean lasted = copy.number() < FollowPlan.copyNumberAt(services.clock().unixMs() - 2 * NEW_COPY_MS.most());
+            newCopyMs = NEW_COPY_MS.after(lasted ? 0 : newCopyMs);
             upstreamReceiver.renew(newCopyMs, failure.reason());
         }
     }
