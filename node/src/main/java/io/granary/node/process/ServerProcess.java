@@ -6,7 +6,6 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.DecodedText;
 import io.granary.node.config.ServerArguments;
 import io.granary.node.log.LibraryLogs;
-import io.granary.node.log.NettyLog;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.system.Build;
@@ -61,7 +60,7 @@ public final class ServerProcess {
         if (background() || System.getenv(OWN_SESSION) != null) {
             Signals.leaveTerminal();
         }
-        NettyLog nettyLog = NettyLog.install();
+        LibraryLogs.install();
         ServerArguments read = ServerArguments.of(arguments);
         Configuration configuration;
         try {
@@ -74,10 +73,7 @@ public final class ServerProcess {
         if (configuration.flag("syslog-enabled").value()) {
             log = log.withSyslog(configuration.text("syslog-ident").value(), configuration.choice("syslog-facility").value());
         }
-        nettyLog.writeTo(log);
-        if (!configuration.sources().definitions().isEmpty()) {
-            LibraryLogs.silence();
-        }
+        LibraryLogs.writeTo(log);
         return run(configuration, log, read.any());
     }
 
