@@ -99,11 +99,8 @@ native_libraries() { printf '%s' "$dist/lib/native/META-INF/native"; }
 # choose_locale: makes arguments and file names UTF-8, and numbers and messages English. The name of the user's locale proves nothing: ssh
 # passes it on to machines that do not have it. Sets language to an option for the JVM, which on macOS follows the settings of the desktop.
 choose_locale() {
-    chosen=C.UTF-8
-    for candidate in C.UTF-8 en_US.UTF-8 "${LC_ALL:-${LC_CTYPE:-${LANG:-}}}"; do
-        if [ "$({ LC_ALL=$candidate locale charmap; } 2>/dev/null)" = UTF-8 ]; then chosen=$candidate; break; fi
-    done
-    export LC_ALL="$chosen"
+    # older releases of macOS have no C.UTF-8
+    if [ -d /System/Library/CoreServices ]; then export LC_ALL=en_US.UTF-8; else export LC_ALL=C.UTF-8; fi
     unset LANGUAGE
     language=-Duser.language=en
 }

@@ -1,6 +1,5 @@
 package io.granary.node.config;
 
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
 /** The text of a file that people edit, on whatever system. */
@@ -18,21 +17,11 @@ public final class FileText {
     }
 
     private static String characters(byte[] content) {
-        if (startsWith(content, 0xef, 0xbb, 0xbf)) {
-            return new String(content, 3, content.length - 3, StandardCharsets.ISO_8859_1);
+        String bytes = new String(content, StandardCharsets.ISO_8859_1);
+        if (bytes.startsWith("\u00ff\u00fe") || bytes.startsWith("\u00fe\u00ff")) {
+            return Latin1.ofUtf8(new String(content, StandardCharsets.UTF_16));
         }
-        Charset wide = startsWith(content, 0xff, 0xfe) ? StandardCharsets.UTF_16LE
-                : startsWith(content, 0xfe, 0xff) ? StandardCharsets.UTF_16BE : null;
-        return wide == null ? new String(content, StandardCharsets.ISO_8859_1)
-                : Latin1.ofUtf8(new String(content, 2, content.length - 2, wide));
-    }
-
-    private static boolean startsWith(byte[] content, int... mark) {
-        for (int i = 0; i < mark.length; i++) {
-            if (content.length <= i || (content[i] & 0xff) != mark[i]) {
-                return false;
-            }
-        }
-        return true;
+        // no decoder for UTF-8, because a password may consist of any bytes
+        return bytes.startsWith("\u00ef\u00bb\u00bf") ? bytes.substring(3) : bytes;
     }
 }
