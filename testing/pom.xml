@@ -113,6 +113,10 @@
                   <pattern>org.apache.commons.codec</pattern>
                   <shadedPattern>${bundled}.org.apache.commons.codec</shadedPattern>
                 </relocation>
+                <relocation>
+                  <pattern>com.fasterxml.jackson.core</pattern>
+                  <shadedPattern>${bundled}.com.fasterxml.jackson.core</shadedPattern>
+                </relocation>
                 <relocation><pattern>com.zaxxer.hikari</pattern><shadedPattern>${bundled}.com.zaxxer.hikari</shadedPattern></relocation>
                 <relocation><pattern>org.slf4j</pattern><shadedPattern>${bundled}.org.slf4j</shadedPattern></relocation>
               </relocations>
@@ -132,6 +136,14 @@
                   <!-- It has Granary's licence. The file of this name must remain that of SLF4J. -->
                   <artifact>commons-codec:commons-codec</artifact>
                   <excludes><exclude>META-INF/LICENSE.txt</exclude></excludes>
+                </filter>
+                <filter>
+                  <!-- It has Granary's licence. The classes for newer JVMs only parse numbers, and the node only writes JSON. -->
+                  <artifact>com.fasterxml.jackson.core:jackson-core</artifact>
+                  <excludes>
+                    <exclude>META-INF/LICENSE</exclude>
+                    <exclude>META-INF/versions/**</exclude>
+                  </excludes>
                 </filter>
                 <filter>
                   <!-- Only the native libraries for Granary's platforms, whose names have the version. -->

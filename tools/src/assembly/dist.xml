@@ -43,7 +43,8 @@
         <exclude>io.granary:tools</exclude>
         <exclude>info.picocli:*</exclude>
         <exclude>com.google.guava:*</exclude>
-        <exclude>com.fasterxml.jackson.core:*</exclude>
+        <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
+        <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>
         <exclude>org.webjars.npm:*</exclude>
         <exclude>io.netty:netty-all</exclude>
         <!-- The native libraries are in lib/native. -->
@@ -62,7 +63,8 @@
         <include>io.granary:tools</include>
         <include>info.picocli:*</include>
         <include>com.google.guava:*</include>
-        <include>com.fasterxml.jackson.core:*</include>
+        <include>com.fasterxml.jackson.core:jackson-annotations</include>
+        <include>com.fasterxml.jackson.core:jackson-databind</include>
         <include>org.webjars.npm:*</include>
       </includes>
     </dependencySet>

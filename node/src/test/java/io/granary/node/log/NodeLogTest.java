@@ -88,7 +88,7 @@ class NodeLogTest {
         StringBuilder line = new StringBuilder();
         new JsonLine(47).append(line, 1_795_342_868_123L, 'S', LogLevel.WARNING, "a \"b\"\\\n\t\u0001é\uD83C\uDF30");
         assertThat(line).hasToString("{\"time\":\"2026-11-22T10:21:08.123Z\",\"pid\":47,\"role\":\"replica\","
-                + "\"level\":\"warning\",\"message\":\"a \\\"b\\\"\\\\\\n\\t\\u0001é\\ud83c\\udf30\"}\n");
+                + "\"level\":\"warning\",\"message\":\"a \\\"b\\\"\\\\\\n\\t\\u0001é\uD83C\uDF30\"}\n");
         NodeLog.open(Configuration.of("--log-format", "json"), out).notice("x");
         assertThat(written()).startsWith("{\"time\"")
                 .endsWith("\"role\":\"starting\",\"level\":\"notice\",\"message\":\"x\"}\n");

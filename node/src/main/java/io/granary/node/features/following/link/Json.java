@@ -1,63 +1,79 @@
 package io.granary.node.features.following.link;
 
-import java.util.HexFormat;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one JSON object. A node has no Jackson, so an application that embeds nodes is free to choose its version. */
+/** Collects the fields of one JSON object for Jackson's generator. A field whose value is null is left out. The text is ASCII. */
 public final class Json {
 
-    private final StringJoiner fields = new StringJoiner(",", "{", "}");
+    private interface Field {
+        void write(JsonGenerator out) throws IOException;
+    }
+
+    private final List<Field> fields = new ArrayList<>();
 
     public Json put(String name, @Nullable String value) {
-        return value == null ? this : field(name, quoted(value));
+        return value == null ? this : add(out -> out.writeStringField(name, value));
     }
 
     public Json put(String name, long value) {
-        return field(name, Long.toString(value));
+        return add(out -> out.writeNumberField(name, value));
     }
 
     public Json put(String name, boolean value) {
-        return field(name, Boolean.toString(value));
+        return add(out -> out.writeBooleanField(name, value));
+    }
+
+    /** Adds an array of encoded objects. */
+    public Json put(String name, List<String> objects) {
+        return putEncoded(name, "[" + String.join(",", objects) + "]");
     }
 
     public Json putObject(String name, @Nullable Json object) {
-        return object == null ? this : field(name, object.toString());
-    }
-
-    /** Adds an array of objects. */
-    public Json put(String name, List<String> objects) {
-        return field(name, "[" + String.join(",", objects) + "]");
+        return object == null ? this : putEncoded(name, object.toString());
     }
 
     /** Adds an array of strings. */
     public Json putTexts(String name, List<String> texts) {
-        return put(name, texts.stream().map(Json::quoted).toList());
+        String[] array = texts.toArray(String[]::new);
+        return add(out -> {
+            out.writeFieldName(name);
+            out.writeArray(array, 0, array.length);
+        });
     }
 
-    private Json field(String name, String encoded) {
-        fields.add(quoted(name) + ":" + encoded);
+    private Json putEncoded(String name, String encoded) {
+        return add(out -> {
+            out.writeFieldName(name);
+            out.writeRawValue(encoded);
+        });
+    }
+
+    private Json add(Field field) {
+        fields.add(field);
         return this;
-    }
-
-    private static String quoted(String value) {
-        StringBuilder out = new StringBuilder("\"");
-        for (int i = 0; i < value.length(); i++) {
-            char c = value.charAt(i);
-            if (c == '"' || c == '\\') {
-                out.append('\\').append(c);
-            } else if (c < ' ' || c > '~') {
-                out.append("\\u").append(HexFormat.of().toHexDigits(c));
-            } else {
-                out.append(c);
-            }
-        }
-        return out.append('"').toString();
     }
 
     @Override
     public String toString() {
-        return fields.toString();
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+                .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build().createGenerator(text)) {
+            out.writeStartObject();
+            for (Field field : fields) {
+                field.write(out);
+            }
+            out.writeEndObject();
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return text.toString();
     }
 }

@@ -13,7 +13,7 @@ class LinkReportPartsTest {
     void textsAreEscapedInJson() {
         assertThat(new Json().put("name", "a\"b\\c\n\u00e9").put("missing", (String) null).put("number", 7)
                 .put("list", List.of("{}", "{}")))
-                .hasToString("{\"name\":\"a\\\"b\\\\c\\u000a\\u00e9\",\"number\":7,\"list\":[{},{}]}");
+                .hasToString("{\"name\":\"a\\\"b\\\\c\\n\\u00e9\",\"number\":7,\"list\":[{},{}]}");
     }
 
     @Test
