@@ -81,6 +81,9 @@ public final class RequestWriter<E extends Exception> {
     }
 
     private void header(char type, long count) throws E {
-        out.write((type + Long.toString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        byte[] line = new byte[1 + Decimal.length(count) + LINE_END.length];
+        line[0] = (byte) type;
+        System.arraycopy(LINE_END, 0, line, Decimal.write(count, line, 1), LINE_END.length);
+        out.write(line);
     }
 }

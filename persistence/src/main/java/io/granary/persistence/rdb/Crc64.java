@@ -1,9 +1,7 @@
 package io.granary.persistence.rdb;
 
-import static io.granary.slots.memory.Layouts.LONG;
-
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The checksum of RDB files and DUMP payloads: CRC-64 with the polynomial of Jones, reflected, begun with 0 and not inverted at
@@ -44,10 +42,10 @@ public final class Crc64 {
         long at = offset;
         long end = offset + length;
         for (; at + Long.BYTES <= end; at += Long.BYTES) {
-            value = step(value ^ bytes.get(LONG, at));
+            value = step(value ^ Segments.getLong(bytes, at));
         }
         for (; at < end; at++) {
-            value = TABLES[(int) (value ^ bytes.get(ValueLayout.JAVA_BYTE, at)) & 0xFF] ^ value >>> Byte.SIZE;
+            value = TABLES[(int) (value ^ Segments.getByte(bytes, at)) & 0xFF] ^ value >>> Byte.SIZE;
         }
         return value;
     }

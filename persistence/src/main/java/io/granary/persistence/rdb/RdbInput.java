@@ -1,8 +1,6 @@
 package io.granary.persistence.rdb;
 
 import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.persistence.codec.CodecException;
 import io.granary.resp.Segments;
@@ -34,9 +32,8 @@ final class RdbInput implements AutoCloseable {
     /** The most bytes of a length with a byte before it. */
     private static final int MARKED_LENGTH_BYTES_MAX = 10;
 
-    private final Arena arena = Arena.ofConfined();
-    private final MemorySegment word = arena.allocate(Long.BYTES);
-    private final byte[] ahead = new byte[AHEAD_BYTES];
+    /** Has the buffer of a channel. Each RESTORE creates an input, which therefore allocates only what its value needs. */
+    private final @Nullable Arena arena;
     private final NativeBytes packed = new NativeBytes();
     private final NativeBytes element = new NativeBytes();
     private final NativeBytes collected = new NativeBytes();
@@ -45,6 +42,7 @@ final class RdbInput implements AutoCloseable {
     private final @Nullable ReadableByteChannel channel;
     private final @Nullable ByteBuffer window;
     private final MemorySegment buffer;
+    private byte @Nullable [] ahead;
     private long total;
     private final long stringBytesMax;
 
@@ -63,6 +61,7 @@ final class RdbInput implements AutoCloseable {
         this.channel = channel;
         this.total = total;
         stringBytesMax = RdbFormat.STRING_BYTES_MAX;
+        arena = Arena.ofConfined();
         buffer = arena.allocate(BUFFER_BYTES);
         window = buffer.asByteBuffer();
     }
@@ -71,6 +70,7 @@ final class RdbInput implements AutoCloseable {
     RdbInput(MemorySegment bytes, long offset, long length, long stringBytesMax) {
         channel = null;
         window = null;
+        arena = null;
         buffer = bytes;
         base = -offset;
         at = offset;
@@ -168,8 +168,7 @@ final class RdbInput implements AutoCloseable {
     }
 
     int littleEndianInt() throws IOException {
-        bytes(word, Integer.BYTES);
-        return word.get(INT, 0);
+        return (int) littleEndian(Integer.BYTES);
     }
 
     long littleEndianLong() throws IOException {
@@ -177,14 +176,15 @@ final class RdbInput implements AutoCloseable {
             at += Long.BYTES;
             return Segments.getLong(buffer, at - Long.BYTES);
         }
-        bytes(word, Long.BYTES);
-        return word.get(LONG, 0);
+        return littleEndian(Long.BYTES);
     }
 
-    private void bytes(MemorySegment into, int count) throws IOException {
-        for (int i = 0; i < count; i++) {
-            into.set(BYTE, i, (byte) unsignedByte());
+    private long littleEndian(int bytes) throws IOException {
+        long value = 0;
+        for (int i = 0; i < bytes; i++) {
+            value |= (long) unsignedByte() << (i * Byte.SIZE);
         }
+        return value;
     }
 
     /** Reads a length, or a number in the same format. */
@@ -216,9 +216,10 @@ final class RdbInput implements AutoCloseable {
      * that has just started loads its file before the JVM has compiled the access to native memory.
      */
     int markedLengths(int mark, long[] into, int from, int to) {
-        int count = (int) Math.min(Math.min(end - at, ahead.length), (to - from) * (long) MARKED_LENGTH_BYTES_MAX);
-        MemorySegment.copy(buffer, BYTE, at, ahead, 0, count);
-        byte[] bytes = ahead;
+        int count = (int) Math.min(Math.min(end - at, AHEAD_BYTES), (to - from) * (long) MARKED_LENGTH_BYTES_MAX);
+        byte[] bytes = ahead == null ? new byte[AHEAD_BYTES] : ahead;
+        ahead = bytes;
+        MemorySegment.copy(buffer, BYTE, at, bytes, 0, count);
         int next = 0;
         int index = from;
         while (index < to && next + MARKED_LENGTH_BYTES_MAX <= count && bytes[next] == mark) {
@@ -447,6 +448,8 @@ final class RdbInput implements AutoCloseable {
         element.close();
         collected.close();
         templates.close();
-        arena.close();
+        if (arena != null) {
+            arena.close();
+        }
     }
 }

@@ -10,6 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
+import org.jspecify.annotations.Nullable;
 
 /** A string in native memory that grows when data is appended. It can be cleared and filled again. Only one thread may use it. */
 public final class NativeBytes implements AutoCloseable {
@@ -31,8 +32,8 @@ public final class NativeBytes implements AutoCloseable {
 
     private final Kind kind;
 
-    private Arena arena;
-    /** Empty until it is needed, because many strings are never used. */
+    /** Null until memory is needed, because many strings are never used. */
+    private @Nullable Arena arena;
     private MemorySegment segment = MemorySegment.NULL;
     /** The short memory of a lasting string. It is used again after a long string, so that repeated growth leaves no garbage. */
     private MemorySegment kept = MemorySegment.NULL;
@@ -47,7 +48,6 @@ public final class NativeBytes implements AutoCloseable {
 
     private NativeBytes(Kind kind) {
         this.kind = kind;
-        arena = newArena();
     }
 
     /** Creates a string for a long time, which one thread after another may use. It is not closed. */
@@ -71,6 +71,7 @@ public final class NativeBytes implements AutoCloseable {
     /** The memory that contains the string, from offset 0 on. Valid until the string changes. */
     public MemorySegment segment() {
         if (segment.byteSize() == 0) {
+            arena = newArena();
             segment = arena.allocate(INITIAL_BYTES);
         }
         return segment;
@@ -224,7 +225,7 @@ public final class NativeBytes implements AutoCloseable {
 
     @Override
     public void close() {
-        if (kind != Kind.COLLECTED) {
+        if (arena != null && kind != Kind.COLLECTED) {
             arena.close();
         }
     }
