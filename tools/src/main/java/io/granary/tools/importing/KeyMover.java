@@ -83,6 +83,11 @@ final class KeyMover implements KeyLoader.Listener, AutoCloseable {
         return imported;
     }
 
+    /** Precedes the keys of each database. */
+    void beginDatabase() {
+        values.beginDatabase();
+    }
+
     /** Moves some keys that have the same owner. */
     void move(List<String> keys, TargetDatabase database) throws IOException {
         List<Retry> retries = attempt(keys, database);

@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ValueReader implements AutoCloseable {
 
-    /** How many groups are requested at once. The server holds up to twice as many until they are read. */
-    private static final int REQUESTED = 8;
-
     /** Gets what was read. The arguments are valid only during a call. */
     interface Receiver {
 
@@ -51,14 +48,22 @@ final class ValueReader implements AutoCloseable {
 
     private final Connection server;
     private final NativeBytes payload = new NativeBytes();
+    /** The server holds the replies to up to two windows until they are read. */
+    private final RequestWindow window = new RequestWindow();
 
     ValueReader(Connection server) {
         this.server = server;
     }
 
+    /** Precedes the keys of another database. */
+    void beginDatabase() {
+        window.reset();
+    }
+
     /** Reads the series whose open buckets depend on their samples, and reports the rules that cannot move. */
     void check(int database, List<Links> sources, SideStateCheck check) throws IOException {
         server.call("SELECT", database);
+        beginDatabase();
         List<KeyGroup> groups = sources.stream()
                 .filter(links -> links.rules().stream().anyMatch(rule -> OpenBuckets.needsSamples(rule.accumulator().aggregator())))
                 .map(KeyGroup::of).toList();
@@ -71,8 +76,8 @@ final class ValueReader implements AutoCloseable {
     void read(List<KeyGroup> groups, Receiver receiver) throws IOException {
         int requested = 0;
         for (int i = 0; i < groups.size(); i++) {
-            if (requested < groups.size() && requested <= i + REQUESTED) {
-                int end = Math.min(groups.size(), requested + REQUESTED);
+            if (requested < groups.size() && requested <= i + window.keys()) {
+                int end = Math.min(groups.size(), requested + window.keys());
                 for (; requested < end; requested++) {
                     request(groups.get(requested));
                 }
@@ -81,7 +86,7 @@ final class ValueReader implements AutoCloseable {
             KeyGroup group = groups.get(i);
             if (!group.rules().isEmpty()) {
                 readLinked(group, receiver);
-            } else if (server.readString(payload)) {
+            } else if (readPayload(group.keys().getFirst())) {
                 receiver.payload(group.keys().getFirst(), payload());
             } else {
                 receiver.incomplete(group);
@@ -104,6 +109,15 @@ final class ValueReader implements AutoCloseable {
         server.queue("EXEC");
     }
 
+    /** Returns false if the key does not exist. */
+    private boolean readPayload(LoadedKey key) throws IOException {
+        boolean exists = server.readString(payload);
+        if (exists) {
+            window.add(key.name().length + payload.length());
+        }
+        return exists;
+    }
+
     private MemorySegment payload() {
         return payload.segment().asSlice(0, payload.length());
     }
@@ -118,10 +132,10 @@ final class ValueReader implements AutoCloseable {
         }
         List<Frame> aggregates = server.answers(group.rules().size());
         LoadedKey source = group.keys().getFirst();
-        boolean complete = server.readString(payload);
+        boolean complete = readPayload(source);
         Links links = complete ? passSource(group, aggregates, receiver) : null;
         for (LoadedKey destination : group.keys().subList(1, group.keys().size())) {
-            if (!server.readString(payload)) {
+            if (!readPayload(destination)) {
                 complete = false;
             } else if (links != null) {
                 boolean linked = links.ruleFor(destination.text()) != null;
