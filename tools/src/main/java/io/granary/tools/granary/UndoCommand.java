@@ -55,23 +55,22 @@ final class UndoCommand implements Callable<Integer> {
      *
      * @param copied those whose flushed values were stored under the prefix
      * @param kept those whose flushed values the node still has
-     * @param discarded those whose flushed values a node before release 0.8.0 has freed
      * @param names of some kept ones, quoted and separated by spaces
      */
-    private record Newer(long keys, long copied, long kept, long discarded, String names) {
+    private record Newer(long keys, long copied, long kept, String names) {
 
-        static final Newer NONE = new Newer(0, 0, 0, 0, "");
+        static final Newer NONE = new Newer(0, 0, 0, "");
 
         static Newer of(Map<String, Frame> fields) {
             long keys = Status.number(fields, "written_since");
             Frame names = fields.get("conflict_keys");
-            return names == null ? new Newer(keys, 0, 0, keys, "")
-                    : new Newer(keys, Status.number(fields, "copied"), Status.number(fields, "conflicts"), 0, names.text());
+            return names == null ? new Newer(keys, 0, 0, "")
+                    : new Newer(keys, Status.number(fields, "copied"), Status.number(fields, "conflicts"), names.text());
         }
 
         /** The continuation meets the kept keys again. */
         Newer then(Newer next) {
-            return new Newer(keys - kept + next.keys, copied + next.copied, next.kept, discarded + next.discarded, next.names);
+            return new Newer(keys - kept + next.keys, copied + next.copied, next.kept, next.names);
         }
     }
 
@@ -130,9 +129,7 @@ final class UndoCommand implements Callable<Integer> {
             Survey targets = primaries.isEmpty() ? Survey.withServers(seeds.addresses(), options.access()) : survey;
             MemoryCheck memory = MemoryCheck.of(targets, targets.primaries(), options.access(), "Raise the limits");
             requireRoom(memory, targets, spare, links);
-            if (!copies.prefix().isEmpty()) {
-                requireThatValuesAreKept(Stream.concat(before.stream(), spare.stream()).toList(), links);
-            }
+            requireThatValuesAreKept(Stream.concat(before.stream(), spare.stream()).toList(), links);
             Map<Address, Status> done = new LinkedHashMap<>();
             List<Object> mode = replace ? List.of("REPLACE") : List.of();
             before.forEach(each -> done.put(each.node(), begin(each, links, false, mode)));
@@ -156,12 +153,18 @@ final class UndoCommand implements Callable<Integer> {
         }
     }
 
+    /** Even an empty node of an older release is not safe, because a client may write a key again during the undo. */
     private static void requireThatValuesAreKept(List<Status> statuses, Links links) throws IOException {
+        List<String> older = new ArrayList<>();
         for (Status status : statuses) {
             if (status.deleted() > 0 && !Replies.map(links.call(status.node(), "UNDO", "STATUS")).containsKey("conflict_keys")) {
-                throw new IOException(status.node() + " runs a release before 0.8.0, which discards the flushed values of keys that exist "
-                        + "again, and so cannot restore them under a prefix. Nothing has changed");
+                older.add(status.node().toString());
             }
+        }
+        if (!older.isEmpty()) {
+            throw new IOException("nothing was changed, because a release before 0.8.0 discards the flushed values of keys that exist "
+                    + "again. To accept that, send UNDO FLUSHALL MOVED to these nodes, and then repeat this command: "
+                    + String.join(", ", older));
         }
     }
 
@@ -304,8 +307,7 @@ final class UndoCommand implements Callable<Integer> {
         long copied = statuses.stream().mapToLong(status -> status.newer().copied()).sum();
         long conflicts = statuses.stream().mapToLong(status -> status.newer().kept()).sum();
         long moved = statuses.stream().mapToLong(Status::inMovedSlots).sum();
-        boolean ok = kept && moved + conflicts == 0
-                && statuses.stream().allMatch(status -> status.problem().isEmpty() && status.newer().discarded() == 0);
+        boolean ok = kept && moved + conflicts == 0 && statuses.stream().allMatch(status -> status.problem().isEmpty());
         screen.say(screen.strong(Table.counted(restored, "key is back", "keys are back")));
         if (restored + since + moved == 0 && ok) {
             screen.say("No node has deleted keys any more. Restore a backup: " + survey.command("restore", "DIR"));
@@ -321,10 +323,6 @@ final class UndoCommand implements Callable<Integer> {
             tellConflicts(statuses, conflicts, survey);
         }
         for (Status status : statuses) {
-            if (status.newer().discarded() > 0) {
-                screen.warn("granary: " + status.node() + " runs a release before 0.8.0, and has discarded the flushed values of "
-                        + Table.counted(status.newer().discarded(), "key that exists", "keys that exist") + " again");
-            }
             if (status.inMovedSlots() > 0) {
                 screen.warn("granary: " + status.node() + " still has "
                         + Table.counted(status.inMovedSlots(), "deleted key", "deleted keys")

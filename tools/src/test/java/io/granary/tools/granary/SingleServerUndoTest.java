@@ -1,12 +1,21 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.RedisServer;
+import io.granary.tools.cluster.TestLauncher;
+import io.granary.tools.trial.Program;
+import io.granary.tools.trial.TrialNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SingleServerUndoTest {
 
@@ -49,6 +58,28 @@ class SingleServerUndoTest {
                     .contains("1 flushed value is back under the prefix old:");
             assertThat(client.ask("HGET", "old:book", "title").text()).isEqualTo("river");
             assertThat(Run.expecting(2, "undo", node, "--prefix", "old:", "--replace").err()).contains("cannot be combined");
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void theLastReleaseGetsNoChanceToDiscardFlushedValues(@TempDir Path folder) throws IOException {
+        TrialNode server = new TrialNode(new Program("Granary", List.of(TestLauncher.ofLastRelease(folder).toString())), NodePorts.next(),
+                folder.resolve("node"), List.of("--cluster-enabled", "no"));
+        server.start();
+        try {
+            await().ignoreExceptionsInstanceOf(IOException.class).until(() -> server.ask("MSET", "a", "1", "b", "2").equals("OK"));
+            server.ask("FLUSHALL");
+            server.ask("SET", "a", "new");
+            String node = server.address().toString();
+
+            assertThat(Run.expecting(1, "undo", node).err()).contains("nothing was changed", "UNDO FLUSHALL MOVED", node);
+            assertThat(Run.expecting(0, "undo", node, "--dry-run").out()).isEqualTo("2 deleted keys can come back\n");
+
+            server.ask("UNDO", "FLUSHALL", "MOVED");
+            await().until(() -> server.ask("EXISTS", "b").equals("1"));
+        } finally {
+            server.kill();
         }
     }
 
