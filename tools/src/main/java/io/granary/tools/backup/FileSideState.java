@@ -1,7 +1,8 @@
 package io.granary.tools.backup;
 
 import io.granary.modules.search.index.Catalog;
-import io.granary.modules.timeseries.storage.SeriesEditor;
+import io.granary.modules.timeseries.storage.Links;
+import io.granary.modules.timeseries.storage.Rule;
 import io.granary.node.config.Latin1;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.ModuleNote;
@@ -36,10 +37,17 @@ final class FileSideState implements RdbVisitor {
 
     private final KeyChoice choice;
     private final SideStateCheck check;
+    private final MissingRules missing;
     private final List<RdbVisitor> others;
 
-    /** @param others get the values after this visitor, which reads no parts of other keys than the catalog of indexes */
-    FileSideState(KeyChoice choice, SideStateCheck check, List<RdbVisitor> others) {
+    /**
+     * Creates a visitor for one file.
+     *
+     * @param missing gets the rules of chosen keys whose destinations are neither chosen nor in the cluster
+     * @param others get the values after this visitor, which reads no parts of other keys than the catalog of indexes
+     */
+    FileSideState(KeyChoice choice, SideStateCheck check, MissingRules missing, List<RdbVisitor> others) {
+        this.missing = missing;
         this.choice = choice;
         this.check = check;
         this.others = others;
@@ -64,11 +72,22 @@ final class FileSideState implements RdbVisitor {
         check.attributes(database, new LoadedKey(choice.renamed(key), entry));
         // a copy under a prefix has no rules, because they name the live keys
         if (isSeries && choice.prefix().isEmpty()) {
-            check.links(database, SeriesEditor.of(entry.value().bytes()).links());
+            inspectRules(entry.database(), database, MissingRules.linksOf(entry));
         }
         // a standalone server takes the catalog as it is, but the indexes of a cluster are no keys
         if (Arrays.equals(key, CATALOG) && entry.value().type() == ValueType.HASH && database.isSharded() && choice.includesSharedState()) {
             requireIndexes(entry.value());
+        }
+    }
+
+    private void inspectRules(int inFile, TargetDatabase database, Links links) throws IOException {
+        check.links(database, links);
+        for (Rule rule : links.rules()) {
+            check.verifiable(database, links.key());
+            if (!choice.contains(inFile, Latin1.bytes(rule.destination()))
+                    && !check.hasDestination(database, links.key(), rule.destination())) {
+                missing.add(inFile, links.key(), rule.destination());
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import io.granary.modules.timeseries.storage.Rule;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.PayloadWriter;
 import io.granary.persistence.rdb.RdbEntry;
@@ -22,11 +23,15 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the keys of an RDB to a {@link KeyLoader}, and its functions to all primaries. */
+/**
+ * Passes the keys of an RDB to a {@link KeyLoader}, and its functions to all primaries. A node drops a compaction rule if a sample closes a
+ * bucket while the destination is missing. So the series with rules are sent in a second reading, when all other keys have arrived.
+ */
 final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
 
     /** Ends the reading of a file because another one has failed. It is no reason to tell the operator. */
@@ -47,6 +52,11 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
     private final Set<Integer> standaloneServers = new HashSet<>();
     private final Set<SideState> lost = EnumSet.noneOf(SideState.class);
     private final long nowMs = System.currentTimeMillis();
+    /** Null if the operator does without the rules that cannot move. */
+    private final @Nullable RuleSources sources;
+    private boolean hasSources;
+    /** Whether this is the second reading. */
+    private boolean sendsSources;
     private long expired;
     /** The keys that have arrived since the last report. */
     private long arrived;
@@ -59,11 +69,12 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
      * @param nodes is closed with this object
      * @param names has visited the RDB
      * @param refusals gets the keys that a node does not take
+     * @param missing gets the rules that the cluster lacks after their keys have arrived; null to verify none
      * @param sent called repeatedly with the number of keys written
      */
     KeySender(
             TargetNodes nodes, KeyChoice choice, RepeatedNames names, LibraryLoader libraries, PresentKeys present, Refusals refusals,
-            MemoryCheck memory, StopSign stop, LongConsumer sent) {
+            @Nullable MissingRules missing, MemoryCheck memory, StopSign stop, LongConsumer sent) {
         this.libraries = libraries;
         this.nodes = nodes;
         this.choice = choice;
@@ -72,6 +83,7 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
         this.refusals = refusals;
         this.stop = stop;
         this.sent = sent;
+        sources = missing == null ? null : new RuleSources(nodes, missing);
         loader = new KeyLoader(nodes, memory, true, this);
     }
 
@@ -86,14 +98,26 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
         if (!choice.contains(entry.database(), former)) {
             return;
         }
+        choice.adapt(entry.value());
+        List<Rule> rules = MissingRules.linksOf(entry).rules();
+        boolean isSource = !rules.isEmpty();
+        hasSources |= isSource;
+        if (isSource != sendsSources) {
+            return;
+        }
         if (entry.expiryMs() != RdbEntry.NONE && entry.expiryMs() <= nowMs) {
             expired++;
             return;
         }
         LoadedKey key = new LoadedKey(misplaced ? names.newName(choice.renamed(former)) : choice.renamed(former), entry);
         key.replaces(present == PresentKeys.REPLACED);
-        choice.adapt(entry.value());
         int database = choice.database(entry.database());
+        if (isSource && sources != null) {
+            if (sources.isFull()) {
+                flush();
+            }
+            sources.expect(TargetDatabase.inFile(database), key, entry, rules);
+        }
         if (missingDatabases.contains(database) || !load(TargetDatabase.inFile(database), key, entry.value())) {
             missingDatabases.add(database);
             refusals.add(key.name(),
@@ -124,7 +148,7 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
     @Override
     public boolean skipsDamaged(RdbEntry entry, String reason) {
         latest = null;
-        if (choice.contains(entry.database(), entry.key().toArray())) {
+        if (!sendsSources && choice.contains(entry.database(), entry.key().toArray())) {
             refusals.add(entry.key().toArray(), reason);
         }
         return true;
@@ -160,6 +184,9 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
     @Override
     public void arrived(LoadedKey key) {
         arrived++;
+        if (sources != null) {
+            sources.arrived(key);
+        }
     }
 
     /** An interrupted restoration may have written the key. */
@@ -194,9 +221,26 @@ final class KeySender implements RdbVisitor, KeyLoader.Listener, AutoCloseable {
         arrived = 0;
     }
 
-    /** Waits for the replies to all keys. */
-    void flush() throws IOException {
+    /**
+     * Follows the first reading, and returns when all keys have arrived.
+     *
+     * @param file reads the RDB again
+     */
+    void finish(MissingRules.Pass file) throws IOException {
+        flush();
+        if (hasSources) {
+            sendsSources = true;
+            names.rewind();
+            file.run(this);
+            flush();
+        }
+    }
+
+    private void flush() throws IOException {
         loader.flush();
+        if (sources != null) {
+            sources.verify();
+        }
     }
 
     /** The attributes that some keys have lost. */

@@ -16,15 +16,24 @@ import java.util.Set;
 /** Loads function libraries into all primaries of a cluster. The files of a backup usually contain the same libraries. */
 final class LibraryLoader {
 
+    /** Learns that a primary has refused a library, and may end the restoration. */
+    @FunctionalInterface
+    interface Listener {
+        void refused(String reason) throws IOException;
+    }
+
     private final Collection<NodeReport> primaries;
     private final Access access;
     private final PresentKeys present;
+    private final Listener listener;
 
     /** The code of each loaded library, as text with one character per byte. */
     private final Set<String> loaded = new HashSet<>();
+    private final Set<String> refused = new HashSet<>();
 
     /** @param present what becomes of libraries of the same name */
-    LibraryLoader(Collection<NodeReport> primaries, Access access, PresentKeys present) {
+    LibraryLoader(Collection<NodeReport> primaries, Access access, PresentKeys present, Listener listener) {
+        this.listener = listener;
         this.primaries = primaries;
         this.access = access;
         this.present = present;
@@ -32,7 +41,8 @@ final class LibraryLoader {
 
     /** Loads a library unless it was already loaded from another file. Several threads may call this method. */
     synchronized void load(byte[] code) throws IOException {
-        if (!loaded.add(new String(code, StandardCharsets.ISO_8859_1))) {
+        String text = new String(code, StandardCharsets.ISO_8859_1);
+        if (loaded.contains(text) || refused.contains(text)) {
             return;
         }
         List<Object> request = new ArrayList<>(List.of("FUNCTION", "LOAD"));
@@ -45,11 +55,13 @@ final class LibraryLoader {
                 connection.call(request.toArray());
             } catch (ErrorReply refusal) {
                 if (!has(primary, code)) {
-                    throw new IOException(
-                            primary.address() + " refused a library of functions: " + refusal.getMessage(), refusal);
+                    listener.refused(primary.address() + " refused a library of functions: " + refusal.getMessage());
+                    refused.add(text);
+                    return;
                 }
             }
         }
+        loaded.add(text);
     }
 
     /** Whether a primary has the library already, for example from an interrupted restoration. */

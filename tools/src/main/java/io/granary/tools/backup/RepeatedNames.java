@@ -70,6 +70,11 @@ final class RepeatedNames implements RdbVisitor, AutoCloseable {
         return table.get(LONG, at) != asked;
     }
 
+    /** Prepares a further reading, which gets the same answers. */
+    void rewind() {
+        asked = 0;
+    }
+
     /** As {@link MisplacedKeys#newName}. */
     byte[] newName(byte[] key) {
         return misplaced.newName(key);

@@ -3,7 +3,6 @@ package io.granary.tools.backup;
 import io.granary.node.shared.SavedState;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
-import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -54,9 +53,10 @@ public final class Restoration implements AutoCloseable {
     private final Refusals refusals = new Refusals();
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
     private final Set<SideState> lost = new ConcurrentSkipListSet<>();
-    /** The names of the files that {@link #prepare} has read, so that each file is read only twice. */
+    /** The names of the files that {@link #prepare} has read, so that they need no reading of their own. */
     private final Map<Path, RepeatedNames> prepared = new ConcurrentHashMap<>();
     private final StopSign stop = new StopSign();
+    private volatile Set<SideState> leftOut = Set.of();
     private volatile long bytesInAll;
 
     /**
@@ -69,7 +69,7 @@ public final class Restoration implements AutoCloseable {
         this.choice = choice;
         this.present = present;
         this.compression = new CompressionRestoration(survey, access, memory);
-        this.libraries = new LibraryLoader(survey.primaries(), access, present);
+        this.libraries = new LibraryLoader(survey.primaries(), access, present, this::libraryRefused);
         survey.primaries().forEach(primary -> primary.slots().forEach(slot -> owners[slot] = primary));
     }
 
@@ -82,6 +82,7 @@ public final class Restoration implements AutoCloseable {
      * @param warning as for {@link SideStateCheck#require}
      */
     public void prepare(List<Backup.Part> parts, SavedState shared, Set<SideState> leftOut, Consumer<String> warning) throws IOException {
+        this.leftOut = leftOut;
         memory.expectGroups(shared.settings().getOrDefault("memory-group", ""));
         compression.plan(shared, present == PresentKeys.REPLACED);
         Demand demand = memory.newDemand();
@@ -111,14 +112,19 @@ public final class Restoration implements AutoCloseable {
         try (RepeatedNames _ = prepared.put(part.file(), names)) {
             KeyChoice chosen = choice.within(part.slots());
             census.choose(chosen);
-            RdbVisitor visitor = new FileSideState(chosen, check, memory.applies() ? List.of(names, census) : List.of(names));
-            read(part.file(), reader -> reader.read(visitor));
+            MissingRules missing = new MissingRules(pass(part.file()));
+            pass(part.file()).run(new FileSideState(chosen, check, missing, memory.applies() ? List.of(names, census) : List.of(names)));
+            String rule = missing.example();
+            if (rule != null) {
+                check.example(SideState.RULES, "the destinations of compaction rules are neither chosen nor in the cluster, such as that "
+                        + "of " + rule + ". Widen --match or --ranges, or restore the destinations first");
+            }
         }
     }
 
     /**
-     * Reads all files at once. Only if keys were moving one by one, the parts of their targets come first: a key may be in both files, and
-     * then the one of the slot's owner counts.
+     * Reads all files at once, unless a node {@linkplain MemoryCheck#needsOneWriter needs one writer}. If keys were moving one by one, the
+     * parts of their targets come first: a key may be in both files, and then the one of the slot's owner counts.
      */
     public void run(List<Backup.Part> parts) throws IOException {
         measure(parts.stream().map(Backup.Part::file).toList());
@@ -140,8 +146,18 @@ public final class Restoration implements AutoCloseable {
                 }
             }
         }
-        Together.run(first, stop);
-        Together.run(second, stop);
+        runAll(first);
+        runAll(second);
+    }
+
+    private void runAll(List<Together.Task> tasks) throws IOException {
+        if (survey.primaries().stream().noneMatch(primary -> memory.needsOneWriter(primary.address()))) {
+            Together.run(tasks, stop);
+            return;
+        }
+        for (Together.Task task : tasks) {
+            task.run();
+        }
     }
 
     /** Reads files of which it is not known how they belong together. They are read in this order: a key may be in several of them. */
@@ -164,6 +180,10 @@ public final class Restoration implements AutoCloseable {
         void with(RdbReader reader) throws IOException;
     }
 
+    private static MissingRules.Pass pass(Path file) {
+        return visitor -> read(file, reader -> reader.read(visitor));
+    }
+
     private static void read(Path file, Reading reading) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
                 RdbReader reader = new RdbReader(channel, channel.size(), true, Integer.MAX_VALUE)) {
@@ -177,7 +197,7 @@ public final class Restoration implements AutoCloseable {
         RepeatedNames known = prepared.remove(file);
         try (RepeatedNames names = known == null ? new RepeatedNames() : known) {
             if (known == null) {
-                read(file, reader -> reader.read(names));
+                pass(file).run(names);
             }
             send(file, chosen, names, others);
             String warning = names.warning();
@@ -188,11 +208,12 @@ public final class Restoration implements AutoCloseable {
     }
 
     private void send(Path file, KeyChoice chosen, RepeatedNames names, PresentKeys others) throws IOException {
+        MissingRules missing = new MissingRules(pass(file));
         read(file, reader -> {
-            try (KeySender sender = new KeySender(new TargetNodes(survey, access), chosen, names, libraries, others, refusals, memory, stop,
-                    sent -> written(file, reader, sent))) {
+            try (KeySender sender = new KeySender(new TargetNodes(survey, access), chosen, names, libraries, others, refusals,
+                    leftOut.contains(SideState.RULES) ? null : missing, memory, stop, sent -> written(file, reader, sent))) {
                 reader.read(sender);
-                sender.flush();
+                sender.finish(pass(file));
                 expired.addAndGet(sender.expired());
                 lost.addAll(sender.lost());
                 standaloneServers.addAll(sender.standaloneServers());
@@ -200,6 +221,19 @@ public final class Restoration implements AutoCloseable {
                 // the task that has failed throws the reason
             }
         });
+        String rule = missing.example();
+        if (rule != null) {
+            lost.add(SideState.RULES);
+            warnings.add("the cluster lacks compaction rules of " + file.getFileName() + ", such as " + rule
+                    + ", because their keys were changed or refused. Restore both keys with --replace and --match");
+        }
+    }
+
+    private void libraryRefused(String reason) throws IOException {
+        if (!leftOut.contains(SideState.FUNCTIONS)) {
+            throw new IOException(reason + ". To restore the keys without it, add --leave-out " + SideState.FUNCTIONS.text());
+        }
+        warnings.add("left out: " + reason);
     }
 
     private void written(Path file, RdbReader reader, long someKeys) {
@@ -243,7 +277,7 @@ public final class Restoration implements AutoCloseable {
         return libraries.count();
     }
 
-    /** The attributes that a node has refused for some keys. */
+    /** The side state that some keys have lost. */
     public Set<SideState> lost() {
         return lost;
     }

@@ -140,6 +140,14 @@ public final class MemoryCheck {
     }
 
     /**
+     * Whether keys that arrive over several connections at once could make a target evict its other keys. Each of them may fit on its own,
+     * because CLIENT NO-KEY-EVICTION reserves no memory.
+     */
+    public boolean needsOneWriter(Address target) {
+        return refuses && hadKeys(target) && forNewKeys(target).stream().anyMatch(limit -> limit.limitBytes() > 0 && limit.evicts());
+    }
+
+    /**
      * Requires room for all keys of a command that has not begun.
      *
      * @param certain the share of the demand that the keys take at least

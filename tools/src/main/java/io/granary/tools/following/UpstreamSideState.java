@@ -9,6 +9,7 @@ import io.granary.tools.loader.SideStateCheck;
 import io.granary.tools.loader.TargetDatabase;
 import io.granary.tools.loader.TargetNodes;
 import java.io.IOException;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -22,6 +23,7 @@ public final class UpstreamSideState {
     private final Upstream upstream;
     private final TargetNodes target;
     private final TargetDatabase database;
+    private final List<String> leaveOut;
     private final Set<SideState> leftOut;
 
     /**
@@ -33,6 +35,7 @@ public final class UpstreamSideState {
     public UpstreamSideState(Upstream upstream, TargetNodes target, int standaloneServer, List<String> leaveOut) {
         this.upstream = upstream;
         this.target = target;
+        this.leaveOut = leaveOut;
         database = new TargetDatabase(standaloneServer, 0);
         leftOut = SideState.among(leaveOut);
         if (leaveOut.stream().anyMatch(ValueType.TIME_SERIES.text()::equalsIgnoreCase)) {
@@ -40,9 +43,14 @@ public final class UpstreamSideState {
         }
     }
 
-    /** Fails if the keys would lose some of their side state. */
-    public void require(Consumer<String> warning) throws IOException {
-        SideStateCheck check = new SideStateCheck(target, leftOut);
+    /**
+     * Fails if the keys would lose some of their side state.
+     *
+     * @return the names that the nodes have to leave out. They copy BLESS and LIMIT if all of them can, whatever the operator has given up
+     */
+    public List<String> require(Consumer<String> warning) throws IOException {
+        SideStateCheck check = new SideStateCheck(target, leftOut, true);
+        Set<SideState> copied = EnumSet.of(SideState.BLESS, SideState.LIMIT);
         for (UpstreamPrimary primary : upstream.primaries()) {
             ServerSideState server = new ServerSideState(primary.connection(), primary.info(), database.standaloneServer(), check);
             try {
@@ -51,11 +59,13 @@ public final class UpstreamSideState {
                 // the user may not read keys. The nodes check the rules in the snapshot, before they change a slot
             }
             server.checkSettings();
+            copied.removeAll(server.checkAttributes());
         }
         if (!database.isSharded() && !bringsCatalog() && hasIndexes()) {
             check.found(SideState.INDEXES, "a standalone server takes no search indexes while it follows. Create them after the take-over");
         }
         check.require(warning);
+        return leaveOut.stream().filter(name -> copied.stream().map(SideState::text).noneMatch(name::equalsIgnoreCase)).toList();
     }
 
     /** Whether the definitions are keys of the upstream. */

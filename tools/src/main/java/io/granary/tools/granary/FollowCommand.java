@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -102,8 +103,9 @@ final class FollowCommand implements Callable<Integer> {
             tell(old.address(), monitored.get(), facts);
         }
         requireReachable(source, survey);
-        Follower.Order order = new Follower.Order(source, tls != null, access.user(), access.password(), standaloneServer, leaveOut);
-        if (!check(order, access, survey, facts)) {
+        Follower.Order order = check(new Follower.Order(source, tls != null, access.user(), access.password(), standaloneServer, leaveOut),
+                access, survey, facts);
+        if (order == null) {
             facts.put("ok", false);
             options.screen().print(facts);
             return ExitCode.FAILED;
@@ -140,16 +142,18 @@ final class FollowCommand implements Callable<Integer> {
         return host.startsWith("127.") || host.equals("::1") || host.equals("0:0:0:0:0:0:0:1");
     }
 
-    /** Says what Granary lacks, and what a take-over would find. Returns whether the cluster can follow the source. */
-    private boolean check(Follower.Order order, Access access, Survey survey, Map<String, Object> facts) throws IOException {
-        Address old = order.source();
+    /** Says what Granary lacks, and what a take-over would find. Returns the order for the nodes, or null if they cannot follow. */
+    private Follower.@Nullable Order check(Follower.Order given, Access access, Survey survey, Map<String, Object> facts)
+            throws IOException {
+        Address old = given.source();
         try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.access())) {
             Connection target = nodes.connection(new TargetDatabase(standaloneServer - 1, 0));
             UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
             check.requireDatabases();
             check.advice().forEach(options.screen()::warn);
-            new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut).require(options.screen()::warn);
+            Follower.Order order = new Follower.Order(old, given.tls(), given.user(), given.password(), standaloneServer,
+                    new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut).require(options.screen()::warn));
             List<Lack> lacks = check.lacks();
             List<String> modules = check.unknownModules();
             facts.put("lacks", lacks.stream().map(FollowCommand::facts).toList());
@@ -166,7 +170,7 @@ final class FollowCommand implements Callable<Integer> {
             if (dryRun) {
                 tellChecked(upstream.addresses(), check.examinedKeys(), estimate);
             }
-            return tell(old, lacks, modules);
+            return tell(old, lacks, modules) ? order : null;
         } catch (ErrorReply refused) {
             throw SourceLogin.refused(old, refused);
         }

@@ -10,14 +10,14 @@ import picocli.CommandLine.Option;
 final class LeaveOutOption {
 
     @Option(names = "--leave-out", paramLabel = "NAME", split = ",",
-            description = "proceed although the keys lose this state, as named by the preflight check: rules, indexes, settings, bless or "
-                    + "limit")
+            description = "proceed although the keys lose this state, as named by the preflight check: rules, indexes, settings, "
+                    + "functions, bless or limit")
     private List<String> names = List.of();
 
     Set<SideState> states(CommandSpec spec) {
         for (String name : names) {
             Usage.require(spec, !SideState.among(List.of(name)).isEmpty(),
-                    "--leave-out takes rules, indexes, settings, bless and limit, but not " + name);
+                    "--leave-out takes rules, indexes, settings, functions, bless and limit, but not " + name);
         }
         return SideState.among(names);
     }

@@ -7,18 +7,29 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Links;
+import io.granary.tools.loader.SideState;
+import io.granary.tools.loader.SideStateCheck;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Copies the libraries of functions of a server to all primaries of a cluster. The server keeps them. */
 final class FunctionCopy {
+
+    private record Library(String name, Frame.Bulk code) {
+        String refusal(ErrorReply error) {
+            return "the cluster refuses the library of functions " + name + ": " + error.getMessage();
+        }
+    }
 
     private final Connection source;
     private final Links cluster;
     private final boolean replace;
     private final List<String> copied = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
 
     /** @param replace whether to replace libraries of the cluster that have the same name */
     FunctionCopy(Connection source, Links cluster, boolean replace) {
@@ -27,46 +38,81 @@ final class FunctionCopy {
         this.replace = replace;
     }
 
-    void run(List<Address> primaries) throws IOException {
-        for (Frame library : libraries()) {
-            String name = field(library, "library_name").text();
-            Frame.Bulk code = (Frame.Bulk) field(library, "library_code");
+    /**
+     * Copies no library unless all conflicts are left out.
+     *
+     * @param checks creates a check for each step
+     * @param warning as for {@link SideStateCheck#require}
+     */
+    void run(List<Address> primaries, Supplier<SideStateCheck> checks, Consumer<String> warning) throws IOException {
+        SideStateCheck conflicts = checks.get();
+        List<Library> fitting = new ArrayList<>();
+        for (Frame listed : libraries(warning)) {
+            Library library = new Library(field(listed, "library_name").text(), (Frame.Bulk) field(listed, "library_code"));
             try {
-                for (Address primary : primaries) {
-                    load(primary, name, code);
+                Address other = replace ? null : holderOfOtherCode(primaries, library);
+                if (other == null) {
+                    fitting.add(library);
+                } else {
+                    conflicts.found(SideState.FUNCTIONS, other + " has another library of functions with the name " + library.name
+                            + "; --replace overwrites it");
                 }
-                copied.add(name);
             } catch (ErrorReply refusal) {
-                problems.add("the library of functions " + name + " is not in the cluster: " + refusal.getMessage()
-                        + (refusal.says(ErrorText.NAME_TAKEN) ? "; --replace overwrites the one that is there" : ""));
+                conflicts.found(SideState.FUNCTIONS, library.refusal(refusal));
             }
         }
+        conflicts.require(warning);
+        SideStateCheck refusals = checks.get();
+        for (Library library : fitting) {
+            try {
+                for (Address primary : primaries) {
+                    load(primary, library);
+                }
+                copied.add(library.name);
+            } catch (ErrorReply refusal) {
+                refusals.found(SideState.FUNCTIONS, library.refusal(refusal));
+            }
+        }
+        refusals.require(warning);
+    }
+
+    private @Nullable Address holderOfOtherCode(List<Address> primaries, Library library) throws IOException {
+        for (Address primary : primaries) {
+            if (code(primary, library.name).filter(code -> !code.equals(library.code)).isPresent()) {
+                return primary;
+            }
+        }
+        return null;
+    }
+
+    /** LIBRARYNAME takes a pattern, which ignores case. */
+    private Optional<Frame> code(Address primary, String name) throws IOException {
+        return cluster.call(primary, "FUNCTION", "LIST", "LIBRARYNAME", name, "WITHCODE").items().stream()
+                .filter(known -> field(known, "library_name").text().equals(name)).map(known -> field(known, "library_code")).findAny();
     }
 
     /** The libraries of the server. A server before Redis 7 has none. */
-    private List<Frame> libraries() throws IOException {
+    private List<Frame> libraries(Consumer<String> warning) throws IOException {
         try {
             return source.call("FUNCTION", "LIST", "WITHCODE").items();
         } catch (ErrorReply refusal) {
             if (!refusal.says(ErrorText.UNKNOWN_COMMAND)) {
-                problems.add("the server does not tell its functions: " + refusal.getMessage());
+                warning.accept("the server does not tell its functions: " + refusal.getMessage());
             }
             return List.of();
         }
     }
 
     /** Loads a library unless the primary has it already, for example from an interrupted import. */
-    private void load(Address primary, String name, Frame.Bulk code) throws IOException {
-        for (Frame known : cluster.call(primary, "FUNCTION", "LIST", "LIBRARYNAME", name, "WITHCODE").items()) {
-            if (field(known, "library_code").equals(code)) {
-                return;
-            }
+    private void load(Address primary, Library library) throws IOException {
+        if (code(primary, library.name).filter(library.code::equals).isPresent()) {
+            return;
         }
         List<Object> request = new ArrayList<>(List.of("FUNCTION", "LOAD"));
         if (replace) {
             request.add("REPLACE");
         }
-        request.add(code.bytes());
+        request.add(library.code.bytes());
         cluster.call(primary, request.toArray());
     }
 
@@ -82,10 +128,5 @@ final class FunctionCopy {
     /** The names of the libraries that the cluster has now. */
     List<String> copied() {
         return copied;
-    }
-
-    /** The libraries that were not copied, with the reason. */
-    List<String> problems() {
-        return problems;
     }
 }

@@ -110,7 +110,7 @@ public final class Importing implements AutoCloseable {
             readsRules = false;
         }
         server.checkSettings();
-        server.checkAttributes(new AttributeReader(source.connection()));
+        server.checkAttributes();
         check.require(warning);
     }
 
@@ -122,14 +122,14 @@ public final class Importing implements AutoCloseable {
     /**
      * Copies the libraries of functions to all primaries.
      *
-     * @param problems receives the reasons why libraries were not copied
+     * @param warning as for {@link SideStateCheck#require}
      * @return the names of the libraries
      */
-    public List<String> copyFunctions(Consumer<String> problems) throws IOException {
+    public List<String> copyFunctions(Consumer<String> warning) throws IOException {
         try (Links cluster = new Links(access)) {
             FunctionCopy functions = new FunctionCopy(source.connection(), cluster, style.replace);
-            functions.run(target.survey().primaries().stream().map(NodeReport::address).toList());
-            functions.problems().forEach(problems);
+            functions.run(target.survey().primaries().stream().map(NodeReport::address).toList(),
+                    () -> new SideStateCheck(target, style.leftOut), warning);
             return functions.copied();
         }
     }
@@ -200,6 +200,7 @@ public final class Importing implements AutoCloseable {
 
     private void sendDatabase(TargetDatabase database, KeyMover mover, LongConsumer progress) throws IOException {
         source.select(database.index());
+        mover.beginDatabase();
         do {
             Map<Address, List<String>> byOwner = source.nextKeys().stream().collect(Collectors.groupingBy(
                     key -> target.owner(database, Latin1.bytes(key)).address(), LinkedHashMap::new, Collectors.toList()));

@@ -19,6 +19,8 @@ import java.util.Set;
 public final class AttributeReader {
 
     private static final byte[] ANY_KEY = Latin1.bytes("granary:probe");
+    /** A cluster node redirects a command only if it knows the command, and the user may run it. */
+    private static final Set<String> REDIRECTIONS = Set.of("MOVED", "ASK");
 
     private final Set<SideState> readable = EnumSet.noneOf(SideState.class);
     private final Map<SideState, String> denied = new EnumMap<>(SideState.class);
@@ -27,7 +29,8 @@ public final class AttributeReader {
     public AttributeReader(Connection server) throws IOException {
         for (SideState attribute : List.of(SideState.BLESS, SideState.LIMIT)) {
             Frame reply = server.callAll(List.<Object[]>of(question(attribute, ANY_KEY))).getFirst();
-            if (!(reply instanceof ErrorFrame error) || ErrorText.NO_SUCH_KEY.isIn(error.message())) {
+            if (!(reply instanceof ErrorFrame error) || ErrorText.NO_SUCH_KEY.isIn(error.message())
+                    || REDIRECTIONS.contains(error.code())) {
                 readable.add(attribute);
             } else if (!error.code().equals("ERR")) {
                 // servers and proxies have different texts for an unknown command, but all have that code

@@ -6,6 +6,7 @@ import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame.ErrorFrame;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,7 @@ public final class KeyLoader implements AutoCloseable {
     private final PayloadWriter payloads = new PayloadWriter();
     /** The batches for each place. The first one gets the next key, and the others have been sent. */
     private final Map<Place, Deque<KeyBatch>> batches = new LinkedHashMap<>();
+    private final Map<Address, Boolean> oneWriter = new HashMap<>();
 
     /**
      * Creates a loader without connections.
@@ -121,12 +124,16 @@ public final class KeyLoader implements AutoCloseable {
             ring.getFirst().send();
             ring.addLast(ring.removeFirst());
         }
-        // the check of a node that cannot refuse keys does not see the batches that are under way
-        if (ring.isEmpty() || (fromFile && ring.size() < CONNECTIONS_MAX && !ring.getFirst().needsSizes())) {
+        if (ring.isEmpty() || (fromFile && ring.size() < CONNECTIONS_MAX && mayOverlap(ring.getFirst()))) {
             ring.addFirst(open(place, owner));
         }
         ring.getFirst().finish();
         return ring.getFirst();
+    }
+
+    /** Whether other batches may be under way to the same node. The check of a node that cannot refuse keys would not see them. */
+    private boolean mayOverlap(KeyBatch batch) {
+        return !batch.needsSizes() && !oneWriter.computeIfAbsent(batch.node(), memory::needsOneWriter);
     }
 
     private KeyBatch open(Place place, NodeReport owner) throws IOException {
@@ -145,7 +152,9 @@ public final class KeyLoader implements AutoCloseable {
     public void flush() throws IOException {
         List<KeyBatch> all = batches.values().stream().flatMap(Deque::stream).toList();
         for (KeyBatch batch : all) {
-            batch.send();
+            if (mayOverlap(batch)) {
+                batch.send();
+            }
         }
         for (KeyBatch batch : all) {
             batch.finish();

@@ -5,6 +5,7 @@ import io.granary.slots.keyspace.CollectionLimit;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +102,9 @@ public final class LoadedKey {
 
     /** The commands that give the key its attributes. */
     Map<SideState, Object[]> attributes() {
+        if (!blessed && limit == null) {
+            return Map.of();
+        }
         Map<SideState, Object[]> commands = new EnumMap<>(SideState.class);
         if (blessed) {
             commands.put(SideState.BLESS, new Object[] {"BLESS", "SET", name, "NO-EVICT"});
@@ -108,6 +112,6 @@ public final class LoadedKey {
         if (limit != null) {
             commands.put(SideState.LIMIT, new Object[] {"LIMIT", name, limit.word(), limit.most()});
         }
-        return commands;
+        return Collections.unmodifiableMap(commands);
     }
 }

@@ -3,11 +3,15 @@ package io.granary.tools.loader;
 import io.granary.node.config.ModuleOptions;
 import io.granary.resp.Frame;
 import io.granary.slots.command.TimeSeriesSettings;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.Replies;
+import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.loader.TargetNodes.Place;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -48,31 +52,54 @@ final class ModuleSettings {
     private static final Map<String, String> BLOOM_OPTIONS =
             Map.of("ERROR_RATE", "bf-error-rate", "INITIAL_SIZE", "bf-initial-size", "CF_MAX_EXPANSIONS", "cf-max-expansions");
 
-    private ModuleSettings() {}
+    /** The replies of each node for {@link #SETTINGS}. */
+    private final Map<Address, List<Frame>> ofNodes = new LinkedHashMap<>();
+
+    /** Asks the replicas too, because they keep their own settings after a failover. */
+    ModuleSettings(TargetNodes nodes) throws IOException {
+        for (NodeReport node : nodes.survey().members().answering()) {
+            if (!node.isWitness() && (node.isPrimary() || node.isGranary())) {
+                try (Connection connection = nodes.open(new Place(node.address(), new TargetDatabase(TargetDatabase.CLUSTER, 0)))) {
+                    ofNodes.put(node.address(), directives(connection));
+                }
+            }
+        }
+    }
 
     /**
-     * Reports each setting that the source has changed and the cluster lacks.
+     * Reports each setting that the source has changed and a node lacks.
      *
      * @param hasSeries whether the source has time series. Then the cluster must also keep the defaults that the source has kept
      */
-    static void compare(Connection source, Connection target, boolean hasSeries, SideStateCheck check) throws IOException {
+    void compare(Connection source, boolean hasSeries, SideStateCheck check) throws IOException {
         Map<String, List<String>> options = options(source);
         List<Frame> atSource = directives(source);
-        List<Frame> atTarget = directives(target);
         for (int i = 0; i < SETTINGS.size(); i++) {
             Setting setting = SETTINGS.get(i);
             String theirs = value(atSource.get(i));
             theirs = theirs == null ? option(setting, options.get(setting.module)) : theirs;
-            String ours = Objects.requireNonNullElse(value(atTarget.get(i)), setting.usual);
             boolean inUse = hasSeries && setting.module.equals(SERIES);
             if (theirs == null) {
                 if (inUse && setting.directive.equals(COMPACTIONS)) {
                     check.warn("the old server does not show the settings of its time series. Compare them with CONFIG GET ts-* here");
                 }
-            } else if (!areEqual(theirs, ours) && (inUse || !areEqual(theirs, setting.usual))) {
-                check.found(SideState.SETTINGS, setting.directive + " is '" + theirs + "' at the old server, and '" + ours + "' here. "
-                        + (value(atTarget.get(i)) == null ? "The cluster does not show or have this directive"
+            } else if (inUse || !areEqual(theirs, setting.usual)) {
+                requireValue(i, theirs, check);
+            }
+        }
+    }
+
+    /** Names the first node that has another value. */
+    private void requireValue(int index, String theirs, SideStateCheck check) {
+        Setting setting = SETTINGS.get(index);
+        for (Map.Entry<Address, List<Frame>> node : ofNodes.entrySet()) {
+            String shown = value(node.getValue().get(index));
+            String ours = Objects.requireNonNullElse(shown, setting.usual);
+            if (!areEqual(theirs, ours)) {
+                check.found(SideState.SETTINGS, setting.directive + " is '" + theirs + "' at the old server, and '" + ours + "' at "
+                        + node.getKey() + ". " + (shown == null ? "That node does not show or have this directive"
                                 : "Give all nodes the same value with CONFIG SET"));
+                return;
             }
         }
     }

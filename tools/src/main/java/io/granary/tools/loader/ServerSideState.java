@@ -1,5 +1,6 @@
 package io.granary.tools.loader;
 
+import com.google.common.collect.Sets;
 import io.granary.modules.timeseries.storage.Links;
 import io.granary.node.config.Latin1;
 import io.granary.resp.Frame;
@@ -12,7 +13,9 @@ import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Passes the side state of a running server to a {@link SideStateCheck}. It scans all keys of a server that has time series. */
@@ -65,30 +68,58 @@ public final class ServerSideState {
 
     /** Follows {@link #checkRules}. */
     public void checkSettings() throws IOException {
-        ModuleSettings.compare(server, check.nodes().connection(new TargetDatabase(standaloneServer, 0)), hasSeries, check);
+        check.settings().compare(server, hasSeries, check);
     }
 
-    /** Scans all keys only if a node refuses an attribute. */
-    public void checkAttributes(AttributeReader attributes) throws IOException {
-        attributes.denied().forEach((attribute, error) -> check.found(attribute, "the old server does not show which keys have a "
-                + attribute + ": " + error));
-        SlotTags tags = new SlotTags();
-        TargetDatabase first = new TargetDatabase(standaloneServer, 0);
-        boolean refused = false;
-        for (SideState attribute : attributes.readable()) {
-            for (NodeReport primary : check.nodes().survey().answeringOwners()) {
-                refused |= !check.refusal(first, Latin1.bytes("{" + tags.of(primary.slots().toArray()[0]) + "}"), attribute).isEmpty();
+    /**
+     * Scans all keys only if a node refuses an attribute.
+     *
+     * @return the attributes that the server may have, and that a node refuses
+     */
+    public Set<SideState> checkAttributes() throws IOException {
+        AttributeReader attributes = new AttributeReader(server);
+        Set<SideState> refused = EnumSet.noneOf(SideState.class);
+        for (SideState attribute : Sets.union(attributes.readable(), attributes.denied().keySet())) {
+            if (isRefused(attribute)) {
+                refused.add(attribute);
             }
         }
-        if (refused) {
-            scan(List.of(), (node, database, names) -> {
-                List<LoadedKey> keys = names.stream().map(name -> new LoadedKey(Latin1.bytes(name))).toList();
-                attributes.read(node, keys);
-                for (LoadedKey key : keys) {
-                    check.attributes(database, key);
-                }
-            });
+        // a replication stream has the attributes, whatever the user may read
+        attributes.denied().forEach((attribute, error) -> {
+            if (!check.isCopiedByNodes() || refused.contains(attribute)) {
+                hidden(attribute, error);
+            }
+        });
+        Set<SideState> sought = Sets.intersection(refused, attributes.readable());
+        try {
+            if (!sought.isEmpty()) {
+                scan(List.of(), (node, database, names) -> {
+                    List<LoadedKey> keys = names.stream().map(name -> new LoadedKey(Latin1.bytes(name))).toList();
+                    attributes.read(node, keys);
+                    for (LoadedKey key : keys) {
+                        check.attributes(database, key);
+                    }
+                });
+            }
+        } catch (ErrorReply error) {
+            sought.forEach(attribute -> hidden(attribute, String.valueOf(error.getMessage())));
         }
+        return refused;
+    }
+
+    private void hidden(SideState attribute, String error) {
+        check.found(attribute, "the old server does not show which keys have a " + attribute + ": " + error);
+    }
+
+    private boolean isRefused(SideState attribute) throws IOException {
+        SlotTags tags = new SlotTags();
+        TargetDatabase first = new TargetDatabase(standaloneServer, 0);
+        for (NodeReport primary : check.nodes().survey().answeringOwners()) {
+            if (!check.refusal(first, Latin1.bytes("{" + tags.of(primary.slots().toArray()[0]) + "}"), attribute).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void scan(List<String> filter, Page page) throws IOException {

@@ -15,6 +15,8 @@ public enum SideState {
     INDEXES,
     /** The directives of modules that change what a command stores or finds. */
     SETTINGS,
+    /** The libraries of functions. */
+    FUNCTIONS,
     /** The protection of a key from eviction. */
     BLESS,
     /** The cap of a collection. */

@@ -1,20 +1,27 @@
 package io.granary.tools.loader;
 
 import io.granary.modules.timeseries.storage.Links;
+import io.granary.modules.timeseries.storage.SeriesEditor;
 import io.granary.node.commands.StagedRestore;
 import io.granary.node.config.Latin1;
 import io.granary.persistence.rdb.CrossSlotRules;
+import io.granary.persistence.rdb.DumpPayload;
+import io.granary.persistence.rdb.RdbException;
+import io.granary.persistence.rdb.RdbValue;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.keyspace.CollectionLimit;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,16 +42,30 @@ public final class SideStateCheck {
 
     private final TargetNodes nodes;
     private final Set<SideState> leftOut;
+    private final boolean copiedByNodes;
     private final Map<SideState, Set<String>> findings = new EnumMap<>(SideState.class);
-    private final List<String> warnings = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
     private final CrossSlotRules crossing = new CrossSlotRules();
     /** The error of each node for each attribute; empty if the node takes it. */
     private final Map<Probe, String> probes = new HashMap<>();
+    /** The nodes that were asked for a compaction rule. */
+    private final Set<Address> askedForRules = new HashSet<>();
+    private @Nullable ModuleSettings settings;
 
     /** @param leftOut what the operator gives up where it cannot move */
     public SideStateCheck(TargetNodes nodes, Set<SideState> leftOut) {
+        this(nodes, leftOut, false);
+    }
+
+    /** @param copiedByNodes whether the nodes take the keys from the replication stream of the source, and not from this command */
+    public SideStateCheck(TargetNodes nodes, Set<SideState> leftOut, boolean copiedByNodes) {
         this.nodes = nodes;
         this.leftOut = leftOut;
+        this.copiedByNodes = copiedByNodes;
+    }
+
+    boolean isCopiedByNodes() {
+        return copiedByNodes;
     }
 
     TargetNodes nodes() {
@@ -87,6 +108,47 @@ public final class SideStateCheck {
         }
     }
 
+    /** Checks that the rules of a series can be read back after its arrival. */
+    public void verifiable(TargetDatabase database, String key) throws IOException {
+        Address owner = nodes.owner(database, Latin1.bytes(key)).address();
+        if (askedForRules.add(owner)) {
+            try {
+                SeriesLinks.read(nodes.connection(new TargetDatabase(database.standaloneServer(), 0), Latin1.bytes(key))::callAll,
+                        List.of(key));
+            } catch (ErrorReply refused) {
+                example(SideState.RULES, "compaction rules cannot be verified, because " + owner + " refuses TS.INFO: "
+                        + refused.getMessage());
+            }
+        }
+    }
+
+    /** Whether the cluster has a series that refers to a source. TS.INFO omits this reference while the source is missing. */
+    public boolean hasDestination(TargetDatabase database, String source, String destination) throws IOException {
+        if (database.slotOf(Latin1.bytes(source)) != database.slotOf(Latin1.bytes(destination))) {
+            return false;
+        }
+        try (NativeBytes payload = new NativeBytes()) {
+            Connection owner = nodes.connection(database, Latin1.bytes(destination));
+            owner.send("DUMP", Latin1.bytes(destination));
+            if (!owner.readString(payload)) {
+                return false;
+            }
+            try (RdbValue value = DumpPayload.readInParts(payload.segment().asSlice(0, payload.length()))) {
+                return value.type() == ValueType.TIME_SERIES && source.equals(SeriesEditor.of(value.bytes()).links().source());
+            }
+        } catch (ErrorReply | NoDatabaseException | RdbException _) {
+            return false;
+        }
+    }
+
+    /** The module settings of the cluster. */
+    ModuleSettings settings() throws IOException {
+        if (settings == null) {
+            settings = new ModuleSettings(nodes);
+        }
+        return settings;
+    }
+
     /** Checks the attributes of a key. */
     public void attributes(TargetDatabase database, LoadedKey key) throws IOException {
         for (SideState attribute : key.attributes().keySet()) {
@@ -100,6 +162,9 @@ public final class SideStateCheck {
 
     /** Tries an attribute with a name that the owner of a key does not have. Returns the error, or an empty text. */
     String refusal(TargetDatabase database, byte[] key, SideState attribute) throws IOException {
+        if (copiedByNodes && nodes.survey().answering().stream().anyMatch(NodeReport::runsPreviousRelease)) {
+            return "nodes of release 0.7 do not copy it. Upgrade all nodes first";
+        }
         Probe probe = new Probe(nodes.owner(database, key).address(), attribute);
         String refusal = probes.get(probe);
         if (refusal == null) {

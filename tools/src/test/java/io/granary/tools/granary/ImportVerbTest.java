@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import static io.granary.tools.client.OneCall.tell;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
@@ -348,10 +349,14 @@ class ImportVerbTest {
         tell(cluster.node(0), "FUNCTION", "LOAD", library.formatted("other", "two", 3));
         String from = source.address().toString();
 
-        Run run = Run.expecting(0, "import", any, "--from", from, "--json");
+        assertThat(Run.expecting(1, "import", any, "--from", from).err()).contains("with the name other", "--leave-out functions");
+        assertThat(held()).isZero();
+        assertThatThrownBy(() -> tell(cluster.node(0), "FCALL", "one", 0)).hasMessageContaining("Function not found");
+
+        Run run = Run.expecting(0, "import", any, "--from", from, "--json", "--leave-out", "functions");
 
         assertThat(run.json().get("libraries")).hasSize(1);
-        assertThat(run.err()).contains("other is not in the cluster").contains("--replace");
+        assertThat(run.err()).contains("left out: ", "with the name other", "--replace");
         assertThat(List.of(tell(cluster.node(0), "FCALL", "one", 0), tell(cluster.node(1), "FCALL", "one", 0),
                 tell(cluster.node(0), "FCALL", "two", 0)))
                 .containsExactly("1", "1", "3");
