@@ -45,8 +45,11 @@ class FullCacheCommandsTest {
 
     private static final String ORIGINAL = "{k}original";
     private static final int FILLER_BYTES = 3000;
-    /** With the machine code of all commands, the JVM exceeds the 150 MB that {@code maxmemory auto} plans for. */
-    private static final long JVM_BYTES_MAX = 165L << 20;
+    /**
+     * Without the pages of the program, of which a node of 256 MB counts 32 MB. With the machine code of all commands, the JVM thus exceeds
+     * the 150 MB that {@code maxmemory auto} plans for.
+     */
+    private static final long JVM_BYTES_MAX = 133L << 20;
     /** With less free memory, a small node is under pressure. */
     private static final long FREE_BYTES = 32L << 20;
     /** Only these keys have an expiry, so the policy evicts no value of the test. */
@@ -159,7 +162,8 @@ class FullCacheCommandsTest {
             // the cache keeps the memory of the last large request free for ten seconds
             await().atMost(Duration.ofSeconds(30)).pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
                 full.fill();
-                assertThat(full.node.info("memory", "mem_budget_runtime")).as(full.state()).isLessThan(JVM_BYTES_MAX + limitBytes / 64);
+                assertThat(full.node.info("memory", "mem_budget_runtime") - full.node.countedProgramBytes()).as(full.state())
+                        .isLessThan(JVM_BYTES_MAX + limitBytes / 64);
                 assertThat(full.usesItsMemory()).as(full.state()).isTrue();
             });
             if (full.node.spilledBytes() == 0) {

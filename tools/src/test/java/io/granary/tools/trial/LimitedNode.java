@@ -173,6 +173,11 @@ final class LimitedNode implements AutoCloseable {
         Files.writeString(Path.of("/proc/" + process.pid(), "clear_refs"), "5");
     }
 
+    /** The pages of program files that count towards the limit. */
+    long countedProgramBytes() throws IOException {
+        return Math.min(statusBytes("RssFile"), limitBytes / 8);
+    }
+
     /** By how much the peak of the resident size exceeds the limit. The pages of program files count only up to an eighth of the limit. */
     long excessBytes() throws IOException {
         return statusBytes("VmHWM") - Math.max(0, statusBytes("RssFile") - limitBytes / 8) - limitBytes;
@@ -190,7 +195,7 @@ final class LimitedNode implements AutoCloseable {
         private volatile boolean ended;
 
         Peak() throws IOException {
-            programBytes = Math.min(statusBytes("RssFile"), limitBytes / 8);
+            programBytes = countedProgramBytes();
             anonymousBytes = CompletableFuture.supplyAsync(this::sample, Thread.ofPlatform().daemon()::start);
         }
 

@@ -85,8 +85,7 @@ final class LogSender {
      * Checks for new bytes if this sender is idle. Any thread may call this. If there is nothing new, it costs a few reads.
      *
      * @param first whether to send at once if the event loop is not busy, or if many bytes are new. Then the replica gets a write
-     *     before the client gets its reply, so a read on the replica finds the write. While a pop holds the log, a later task
-     *     sends, so that a push and the pop of its worker usually leave together. The caller must hold no lock
+     *     before the client gets its reply, so a read on the replica finds the write. The caller must hold no lock
      */
     void wake(boolean first) {
         if (first && hasFreshRound() && channel.eventLoop().inEventLoop()) {
