@@ -12,6 +12,7 @@ import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -73,28 +74,34 @@ class ExpiredBucketsTest {
         for (long seed : Seeds.of(1, 50)) {
             Random random = new Random(seed);
             server.prepare("FLUSHALL");
-            create(server, "raw", 30, aggregator.text());
+            create(server, "raw", random.nextBoolean() ? 30 : 150, aggregator.text());
             create(server, "all", 0, aggregator.text());
+            // long gaps leave buckets empty, and let the previous sample expire
+            int gapMax = List.of(4, 40, 250).get(random.nextInt(3));
             int latest = 1000;
             for (int step = 0; step < 300; step++) {
-                latest += random.nextInt(4);
-                // TWA of a closed bucket depends on whether it was recomputed after a change of the next sample
-                int delayMax = aggregator == Aggregator.TWA ? Math.min(25, latest % 100 + 1) : 25;
-                String request = write(random, random.nextBoolean() ? latest : latest - random.nextInt(delayMax));
+                int timestamp = random.nextBoolean() || step == 0 ? latest + random.nextInt(gapMax)
+                        : latest - (random.nextBoolean() ? 0 : random.nextInt(25));
+                // as in Redis, TWA does not interpolate to the end of a bucket that NaN closes
+                boolean mayBeNan = aggregator != Aggregator.TWA || (step > 0 && timestamp / 100 <= latest / 100);
+                String request = write(random, timestamp, mayBeNan);
                 Frame reply = server.ask(request.formatted("raw"));
                 if (!(reply instanceof Frame.Array(var items) ? items.getFirst() : reply).isError()) {
                     server.prepare(request.formatted("all"));
+                    latest = Math.max(latest, timestamp);
                 } else if (aggregator.counts() || aggregator == Aggregator.SUM || aggregator == Aggregator.LAST) {
                     assertThat(reply.toString()).as("seed %d", seed).doesNotContain(REFUSAL);
                 }
             }
-            assertThatAggregatesAreEqual(aggregator, seed);
+            addInOrder(aggregator);
+            assertThatAggregatesAreEqual("all", seed);
+            assertThatAggregatesAreEqual("raw", seed);
             assertThatReplicaIsEqual();
         }
     }
 
-    private static String write(Random random, int timestamp) {
-        String value = random.nextInt(10) == 0 ? "nan" : Integer.toString(random.nextInt(20));
+    private static String write(Random random, int timestamp, boolean mayBeNan) {
+        String value = mayBeNan && random.nextInt(5) == 0 ? "nan" : Integer.toString(random.nextInt(20));
         return switch (random.nextInt(6)) {
             case 0 -> "TS.INCRBY %s 2 TIMESTAMP " + timestamp;
             case 1 -> "TS.MADD %s " + timestamp + " " + value;
@@ -102,17 +109,58 @@ class ExpiredBucketsTest {
         };
     }
 
-    private void assertThatAggregatesAreEqual(Aggregator aggregator, long seed) {
-        // a recomputed bucket without NaN keeps its earlier count, so the source is the oracle for counts
-        String oracle = aggregator.counts() ? "TS.RANGE all - + AGGREGATION " + aggregator.text() + " 100" : "TS.RANGE all:rule - + LATEST";
-        List<Frame> expected = server.ask(oracle).items();
-        assertThat(expected).hasSizeGreaterThan(2);
-        for (Frame row : expected) {
-            String bucket = row.items().getFirst().text();
-            Frame found = server.ask("TS.RANGE raw:rule %s %<s LATEST".formatted(bucket)).items().getFirst();
-            assertThat(Double.parseDouble(found.items().getLast().text())).as("seed %d, bucket %s", seed, bucket)
-                    .isCloseTo(Double.parseDouble(row.items().getLast().text()), within(1e-6));
+    /** Creates the oracle: a series that gets the final samples in their order, so that no bucket is recomputed or corrected. */
+    private void addInOrder(Aggregator aggregator) {
+        create(server, "ordered", 0, aggregator.text());
+        for (Frame sample : server.ask("TS.RANGE all - +").items()) {
+            if (aggregator.counts() || !sample.items().getLast().text().equalsIgnoreCase("nan")) {
+                server.prepare("TS.ADD ordered " + sample.items().getFirst().text() + " " + sample.items().getLast().text());
+            }
         }
+    }
+
+    private Map<String, Double> aggregates(String key) {
+        return server.ask("TS.RANGE " + key + ":rule - + LATEST").items().stream().collect(
+                Collectors.toMap(row -> row.items().getFirst().text(), row -> Double.parseDouble(row.items().getLast().text())));
+    }
+
+    private void assertThatAggregatesAreEqual(String key, long seed) {
+        Map<String, Double> expected = aggregates("ordered");
+        Map<String, Double> found = aggregates(key);
+        assertThat(expected).isNotEmpty();
+        assertThat(found.keySet()).as("seed %d, %s", seed, key).isEqualTo(expected.keySet());
+        expected.forEach((bucket, value) ->
+                assertThat(found.get(bucket)).as("seed %d, %s, bucket %s", seed, key, bucket).isCloseTo(value, within(1e-6)));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_7_0", "V0_8_0"})
+    void aLateSampleChangesTheWeightedAveragesOfBothNeighbors(FeatureLevel ofReplica) {
+        server.replicaLevel(ofReplica);
+        create(server, "raw", 0, "twa");
+        List.of("TS.MADD raw 100 0 raw 150 0 raw 350 0 raw 390 0", "TS.ADD raw 250 80").forEach(server::prepare);
+        assertThat(aggregates("raw")).isEqualTo(Map.of("100", 10.0, "200", 60.0, "300", 1000.0 / 90));
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void theFirstSampleOfABucketStaysIfTheWeightedAverageBeforeItHasExpiredSamples() {
+        fill(server, "twa");
+        List.of("TS.ADD raw 199 1", "TS.ADD raw 205 1").forEach(server::prepare);
+        assertThat(server.ask("TS.ADD raw 205 9 ON_DUPLICATE LAST").text()).contains(REFUSAL);
+        assertThat(server.ask("TS.ADD raw 202 9").text()).contains(REFUSAL);
+        assertThat(server.ask("TS.ADD raw 205 1 ON_DUPLICATE LAST").text()).isEqualTo("205");
+        assertThat(aggregate(server)).isEqualTo("1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_7_0", "V0_8_0"})
+    void aBucketWhoseOnlyNanIsReplacedLosesItsCount(FeatureLevel ofReplica) {
+        server.replicaLevel(ofReplica);
+        create(server, "raw", 0, "countNaN");
+        List.of("TS.MADD raw 100 nan raw 200 1", "TS.ADD raw 100 1 ON_DUPLICATE LAST").forEach(server::prepare);
+        assertThat(server.ask("TS.RANGE raw:rule - +").items()).isEmpty();
+        assertThatReplicaIsEqual();
     }
 
     @ParameterizedTest

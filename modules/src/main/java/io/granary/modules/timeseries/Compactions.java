@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -199,7 +200,7 @@ final class Compactions {
     }
 
     /**
-     * Prepares {@link #updated} before the source changes. Returns whether an aggregate includes expired samples, and so will be corrected.
+     * Prepares {@link #updated} before the source changes. Returns whether a rule needs more than the recomputation of one bucket.
      *
      * @throws CommandException if this is impossible, unless the primary has accepted the sample
      */
@@ -214,6 +215,11 @@ final class Compactions {
                 StoredAggregate aggregate = new StoredAggregate(rule, source, destination, timestamp);
                 if (aggregate.includesExpired()) {
                     prepareCorrection(rule, aggregate, old, added);
+                } else if (rule.accumulator().aggregator() == Aggregator.TWA) {
+                    prepareNeighbors(rule, aggregate, old, added);
+                } else if (aggregate.mayBecomeEmpty(old, added)) {
+                    long start = rule.buckets().startOf(timestamp);
+                    corrections.put(rule.destination(), changed -> replace(changed, Buckets.first(start), recomputed(rule, start)));
                 }
             });
         }
@@ -230,7 +236,37 @@ final class Compactions {
             long first = Buckets.first(rule.buckets().startOf(added.timestamp()));
             corrections.put(rule.destination(),
                     aggregate.isOpen() ? _ -> rule.accumulator(corrected) : destination -> replace(destination, first, corrected));
-        } else if (!call.settings().streamed()) {
+        } else {
+            refuse();
+        }
+    }
+
+    /** TWA interpolates between buckets, so the first and the last number of a bucket also count in the neighboring buckets. */
+    private void prepareNeighbors(Rule rule, StoredAggregate own, @Nullable Sample old, Sample added) {
+        long timestamp = added.timestamp();
+        Sample before = new SampleCursor(source, 0, timestamp - 1, true).nextNumber();
+        boolean lacksBefore = before == null && own.followsExpired();
+        if (own.ignores(old, added)) {
+            if (lacksBefore) {
+                corrections.put(rule.destination(), _ -> { });
+            }
+            return;
+        }
+        StoredAggregate previous = before == null ? null : own.neighbor(before.timestamp());
+        if (lacksBefore || (previous != null && previous.includesExpired())) {
+            refuse();
+            return;
+        }
+        Sample after = own.isOpen() ? null : new SampleCursor(source, timestamp + 1, Long.MAX_VALUE, false).nextNumber();
+        StoredAggregate next = own.neighbor(after == null ? source.lastTimestamp() : after.timestamp());
+        if (previous != null || next != null) {
+            List<Long> starts = Stream.of(previous, own, next).filter(Objects::nonNull).map(StoredAggregate::start).toList();
+            corrections.put(rule.destination(), changed -> starts.forEach(start -> refresh(rule, start, changed)));
+        }
+    }
+
+    private void refuse() {
+        if (!call.settings().streamed()) {
             throw UNCORRECTABLE;
         }
     }
@@ -245,16 +281,22 @@ final class Compactions {
     /** The source has got a late sample, or a new value for a timestamp. */
     void updated(long timestamp) {
         keepRules(rule -> withDestination(rule, destination -> {
-            long start = rule.buckets().startOf(timestamp);
             Consumer<SeriesEditor> correction = corrections.get(rule.destination());
             if (correction != null) {
                 correction.accept(destination);
-            } else if (rule.buckets().contains(start, source.lastTimestamp())) {
-                open(rule, start);
-            } else if (recompute(rule, start, destination)) {
-                changed(call, destination, null);
+            } else {
+                refresh(rule, rule.buckets().startOf(timestamp), destination);
             }
         }));
+    }
+
+    /** Recomputes an open or a closed bucket. */
+    private void refresh(Rule rule, long start, SeriesEditor destination) {
+        if (rule.buckets().contains(start, source.lastTimestamp())) {
+            open(rule, start);
+        } else if (recompute(rule, start, destination)) {
+            changed(call, destination, null);
+        }
     }
 
     /** Whether a deletion would recompute an aggregate that includes expired samples. */
@@ -316,9 +358,13 @@ final class Compactions {
 
     /** Writes the aggregate of a closed bucket. Returns false if there is none. */
     private boolean recompute(Rule rule, long start, SeriesEditor destination) {
+        return put(destination, Buckets.first(start), recomputed(rule, start));
+    }
+
+    private Accumulator recomputed(Rule rule, long start) {
         Accumulator accumulator = new Accumulator(rule.accumulator().aggregator(), false);
         accumulate(source, rule.buckets(), start, accumulator);
-        return put(destination, Buckets.first(start), accumulator);
+        return accumulator;
     }
 
     static void accumulate(Series source, Buckets buckets, long start, Accumulator into) {

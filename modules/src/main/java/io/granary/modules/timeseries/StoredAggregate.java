@@ -94,6 +94,29 @@ final class StoredAggregate {
         return open;
     }
 
+    long start() {
+        return start;
+    }
+
+    /** The bucket with a timestamp. Returns null if it is this bucket, or if the rule has stored nothing for it. */
+    @Nullable StoredAggregate neighbor(long timestamp) {
+        if (rule.buckets().contains(start, timestamp)) {
+            return null;
+        }
+        StoredAggregate other = new StoredAggregate(rule, source, destination, timestamp);
+        return other.stored != null || rule.openBucket() == other.first ? other : null;
+    }
+
+    /** Whether an earlier bucket has an aggregate, and samples may have expired. */
+    boolean followsExpired() {
+        return source.retainedFrom() > 0 && new SampleCursor(destination, 0, first - 1, true).next();
+    }
+
+    /** Whether a closed bucket loses a sample, as it does for COUNTNAN if a number replaces NaN. */
+    boolean mayBecomeEmpty(@Nullable Sample old, Sample added) {
+        return !open && stored != null && old != null && aggregator.accepts(old.value()) && !aggregator.accepts(added.value());
+    }
+
     /** Whether a sample leaves the aggregate as it is, whatever the other samples are. */
     boolean ignores(@Nullable Sample old, Sample added) {
         return (old != null && Double.compare(old.value(), added.value()) == 0)
