@@ -11,6 +11,9 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -55,6 +58,56 @@ class JsonDifferentialTest {
             ask(server, "JSON.MERGE", "k", "$", "{" + quoted + ":" + quoted + "}");
             assertThat(show(ask(server, "JSON.GET", "k"))).isEqualTo("{" + quoted + ":" + quoted + "}");
             assertThat(show(ask(server, "JSON.OBJKEYS", "k"))).isEqualTo("[" + text + "]");
+        }
+    }
+
+    /** Reads in long arrays begin at the bookmark of the document, which each kind of change must leave valid. */
+    @Test
+    void theElementsOfLongArraysAreFoundAfterEachChange() throws Exception {
+        for (long seed : Seeds.of(2, 50)) {
+            Random random = new Random(seed);
+            List<List<String>> arrays = Stream.<List<String>>generate(
+                    () -> new ArrayList<>(Collections.nCopies(700, "[1,\"element\"]"))).limit(2).toList();
+            try (InProcess server = WithModules.server(false, 0)) {
+                ask(server, "JSON.SET", "k", "$", arrays.toString());
+                for (int step = 0; step < 600; step++) {
+                    int which = random.nextInt(10) == 0 ? 0 : 1;
+                    List<String> array = arrays.get(which);
+                    String path = "$[" + which + "]";
+                    change(server, path, array, nearEnd(random, array), random);
+                    int index = nearEnd(random, array);
+                    assertThat(show(ask(server, "JSON.GET", "k", path + "[" + index + "]"))).as("seed %d, step %d", seed, step)
+                            .isEqualTo("[" + array.get(index) + "]");
+                }
+                assertThat(show(ask(server, "JSON.GET", "k"))).isEqualTo(arrays.toString().replace(" ", ""));
+            }
+        }
+    }
+
+    /** Most indexes are the last one, or close to the bookmark that a read of the last one has left. */
+    private static int nearEnd(Random random, List<String> array) {
+        return array.size() - 1 - List.of(0, 63 + random.nextInt(4), random.nextInt(array.size())).get(random.nextInt(3));
+    }
+
+    private static void change(InProcess server, String path, List<String> array, int index, Random random) {
+        String value = "[" + random.nextInt(100_000) + "]";
+        switch (random.nextInt(4)) {
+            case 0 -> {
+                ask(server, "JSON.ARRINSERT", "k", path, Integer.toString(index + 1), value);
+                array.add(index + 1, value);
+            }
+            case 1 -> {
+                ask(server, "JSON.ARRPOP", "k", path, Integer.toString(index));
+                array.remove(index);
+            }
+            case 2 -> {
+                ask(server, "JSON.SET", "k", path + "[" + index + "]", value);
+                array.set(index, value);
+            }
+            default -> {
+                ask(server, "JSON.ARRAPPEND", "k", path + "[" + index + "]", "7");
+                array.set(index, array.get(index).replace("]", ",7]"));
+            }
         }
     }
 

@@ -18,6 +18,10 @@ public final class ByteTree extends BlockTree {
 
     private static final MemorySegment ZEROS = Layouts.nativeCopy(new byte[LEAF_BYTES_MAX - LEAF_HEADER_BYTES]);
 
+    // The numbers in the head.
+    private static final int BOOKMARK = 0;
+    private static final int BOOKMARK_LABEL = 1;
+
     public ByteTree(NativeMemory memory) {
         super(memory, TreeKind.BYTES, LEAF_BYTES_MAX, 0);
     }
@@ -65,10 +69,39 @@ public final class ByteTree extends BlockTree {
         leaf = of;
     }
 
+    // -- the bookmark
+
+    /**
+     * Remembers a position that a reader has taken long to find, in place of an earlier one. The value forgets it when bytes are inserted,
+     * replaced or removed at or before it, but not after a {@link #write}.
+     *
+     * @param label what the position means to the reader
+     */
+    public void bookmark(long position, long label) {
+        head.number(BOOKMARK, position);
+        head.number(BOOKMARK_LABEL, label);
+    }
+
+    /** The remembered position; 0 if there is none. */
+    public long bookmark() {
+        return head.number(BOOKMARK);
+    }
+
+    public long bookmarkLabel() {
+        return head.number(BOOKMARK_LABEL);
+    }
+
+    private void beforeChange(long position) {
+        if (position <= bookmark()) {
+            bookmark(0, 0);
+        }
+    }
+
     // -- changes
 
     /** Inserts bytes before a position, or at the end. If there is no memory for all of them, the value does not change. */
     public void insert(long position, MemorySegment from, long offset, long length) {
+        beforeChange(position);
         long done = 0;
         try {
             while (done < length) {
@@ -143,6 +176,7 @@ public final class ByteTree extends BlockTree {
      * Replaces bytes with others. If there is no memory, the value does not change. Usually all of this happens within one leaf.
      */
     public void replace(long position, long removed, MemorySegment from, long offset, long added) {
+        beforeChange(position);
         if (removed > 0) {
             long index = seek(position);
             long more = added - removed;
@@ -163,6 +197,7 @@ public final class ByteTree extends BlockTree {
 
     /** Removes bytes. If a snapshot still needs them and there is no memory for copies, the value does not change. */
     public void remove(long position, long count) {
+        beforeChange(position);
         own(position, count);
         long left = count;
         while (left > 0) {

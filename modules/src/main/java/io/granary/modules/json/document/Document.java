@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Document {
 
+    /** A bookmark is this many elements before the one that was read, so that it outlasts some removals at the end of the array. */
+    private static final int BOOKMARK_DISTANCE = 64;
+
     private MemorySegment memory = MemorySegment.NULL;
     private @Nullable ByteTree tree;
 
@@ -286,8 +289,28 @@ public final class Document {
         if (hasShortNumbers(array)) {
             return shortElement(array, index);
         }
-        long at = first(array);
-        for (long i = index; i > 0; i--) {
+        ByteTree large = tree;
+        return large == null || index <= 2 * BOOKMARK_DISTANCE || array > Integer.MAX_VALUE ? skip(first(array), index)
+                : elementAfterBookmark(large, array, index);
+    }
+
+    /** Begins at the bookmark of the document if it can, and moves it. So reads at the end of an array, or in its order, are short. */
+    private long elementAfterBookmark(ByteTree large, long array, long index) {
+        long marked = large.bookmarkLabel() & 0xFFFFFFFFL;
+        boolean helps = large.bookmark() > 0 && large.bookmarkLabel() >>> Integer.SIZE == array && marked <= index;
+        long at = helps ? large.bookmark() : first(array);
+        long left = helps ? index - marked : index;
+        if (left <= 2 * BOOKMARK_DISTANCE) {
+            return skip(at, left);
+        }
+        at = skip(at, left - BOOKMARK_DISTANCE);
+        large.bookmark(at, (array << Integer.SIZE) | (index - BOOKMARK_DISTANCE));
+        return skip(at, BOOKMARK_DISTANCE);
+    }
+
+    private long skip(long first, long values) {
+        long at = first;
+        for (long i = values; i > 0; i--) {
             at = end(at);
         }
         return at;
