@@ -6,22 +6,39 @@ import io.granary.modules.timeseries.storage.Label;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.KeyTerms;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.StringTokenizer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The expressions after {@code FILTER}. A series matches if all of them hold. */
-record LabelFilter(List<Expression> expressions) {
+final class LabelFilter {
 
     /** Matches every series with a label. */
     static final LabelFilter ANY = new LabelFilter(List.of());
 
     private static final CommandException INVALID = error("failed parsing labels");
+
+    /** In the order in which an expression is searched for them. */
+    private static final List<String> OPERATORS = List.of("!=(", "!=", "=(", "=");
+
+    private final List<Expression> expressions;
+
+    /** The terms of each expression whose series the index can find. */
+    private final List<int[]> alternatives = new ArrayList<>();
+
+    private LabelFilter(List<Expression> expressions) {
+        this.expressions = expressions;
+        for (Expression expression : expressions) {
+            int[] terms = expression.terms();
+            if (terms != null) {
+                alternatives.add(terms);
+            }
+        }
+    }
 
     /**
      * Whether a series has, or lacks, a label with one of some values.
@@ -31,7 +48,7 @@ record LabelFilter(List<Expression> expressions) {
     record Expression(String name, @Nullable Set<String> values, boolean present) {
 
         private static Expression parse(String text) {
-            String operator = Stream.of("!=(", "!=", "=(", "=").filter(text::contains).findFirst().orElseThrow(() -> INVALID);
+            String operator = operator(text);
             boolean equal = !operator.startsWith("!");
             // each character of the operator is a delimiter, and a third token is ignored
             StringTokenizer tokens = new StringTokenizer(text, operator);
@@ -44,6 +61,15 @@ record LabelFilter(List<Expression> expressions) {
                 return new Expression(name, list(value), equal);
             }
             return value.isEmpty() ? new Expression(name, null, !equal) : new Expression(name, Set.of(value), equal);
+        }
+
+        private static String operator(String text) {
+            for (String operator : OPERATORS) {
+                if (text.contains(operator)) {
+                    return operator;
+                }
+            }
+            throw INVALID;
         }
 
         private static Set<String> list(String text) {
@@ -68,17 +94,25 @@ record LabelFilter(List<Expression> expressions) {
 
         /** The terms of which each matching series has one; null if the index cannot find them. */
         int @Nullable [] terms() {
-            return !present || values == null ? null : values.stream().mapToInt(value -> term(new Label(name, value))).distinct().toArray();
+            if (!present || values == null) {
+                return null;
+            }
+            return values.size() == 1 ? new int[] {term(new Label(name, values.iterator().next()))}
+                    : values.stream().mapToInt(value -> term(new Label(name, value))).distinct().toArray();
         }
     }
 
     /** Parses the arguments from one up to another one. */
     static LabelFilter parse(Request request, int from, int to) {
-        List<Expression> expressions = IntStream.range(from, to).mapToObj(i -> Expression.parse(request.toText(i))).toList();
-        if (expressions.stream().allMatch(expression -> expression.terms() == null)) {
+        List<Expression> expressions = new ArrayList<>();
+        for (int i = from; i < to; i++) {
+            expressions.add(Expression.parse(request.toText(i)));
+        }
+        LabelFilter filter = new LabelFilter(expressions);
+        if (filter.alternatives.isEmpty()) {
             throw error("please provide at least one matcher");
         }
-        return new LabelFilter(expressions);
+        return filter;
     }
 
     /** The term of a label in the index. A collision only adds a candidate, because its labels are checked. */
@@ -89,11 +123,29 @@ record LabelFilter(List<Expression> expressions) {
 
     /** The terms of the most selective expression. */
     int[] terms(KeyTerms index) {
-        return expressions.stream().map(Expression::terms).filter(Objects::nonNull)
-                .min(Comparator.comparingLong(terms -> IntStream.of(terms).mapToLong(index::count).sum())).orElse(new int[] {KeyTerms.ANY});
+        return alternatives.isEmpty() ? new int[] {KeyTerms.ANY}
+                : Collections.min(alternatives, Comparator.comparingLong(terms -> count(index, terms)));
+    }
+
+    /** The number of series whose labels a search checks. */
+    long candidates(KeyTerms index) {
+        return count(index, terms(index));
+    }
+
+    private static long count(KeyTerms index, int[] terms) {
+        long count = 0;
+        for (int term : terms) {
+            count += index.count(term);
+        }
+        return count;
     }
 
     boolean matches(List<Label> labels) {
-        return !labels.isEmpty() && expressions.stream().allMatch(expression -> expression.holds(labels));
+        for (Expression expression : expressions) {
+            if (!expression.holds(labels)) {
+                return false;
+            }
+        }
+        return !labels.isEmpty();
     }
 }

@@ -144,7 +144,7 @@ public final class LabelQuery {
 
     /** Whether the search reads only a few series, and at most one sample of each. */
     public boolean isBrief(KeyTerms index) {
-        return range == null && index.isComplete() && IntStream.of(filter.terms(index)).mapToLong(index::count).sum() <= BRIEF_SERIES_MAX;
+        return range == null && index.isComplete() && filter.candidates(index) <= BRIEF_SERIES_MAX;
     }
 
     /**

@@ -22,6 +22,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The format of time series in an RDB. This class writes encoding 9, with one chunk for each block, and reads all earlier encodings.
@@ -140,10 +141,8 @@ final class TimeSeriesFormat extends ByteFormat {
         Samples samples = new Samples();
         for (long block = first; block < first + chunks; block++) {
             samples.clear();
-            if (!series.isEmpty()) {
-                series.readBlock(block, samples);
-            }
-            long[] words = series.options().uncompressed() ? beginUncompressed(samples, out) : beginCompressed(samples, out);
+            Gorilla stored = series.isEmpty() ? null : series.readStream(block, samples);
+            long[] words = series.options().uncompressed() ? beginUncompressed(samples, out) : beginCompressed(samples, stored, out);
             MemorySegment.copy(words, 0, string.resize((long) words.length * Long.BYTES), LONG, 0, words.length);
             out.length(ModuleData.STRING);
             out.string(string.segment(), 0, string.length());
@@ -161,12 +160,16 @@ final class TimeSeriesFormat extends ByteFormat {
         return words;
     }
 
-    private static long[] beginCompressed(Samples samples, RdbOutput out) throws IOException {
+    /** @param stored the stream of the samples, if they need not be encoded again */
+    private static long[] beginCompressed(Samples samples, @Nullable Gorilla stored, RdbOutput out) throws IOException {
         long firstTimestamp = samples.size() == 0 ? 0 : samples.timestamp(0);
         long firstValue = samples.size() == 0 ? 0 : Double.doubleToLongBits(samples.value(0));
-        Gorilla stream = new Gorilla(new long[Series.BLOCK_BYTES / Long.BYTES], 0, firstTimestamp, firstValue);
-        for (int i = 1; i < samples.size(); i++) {
-            stream.write(samples.timestamp(i), Double.doubleToLongBits(samples.value(i)));
+        Gorilla stream = stored;
+        if (stream == null) {
+            stream = new Gorilla(new long[Series.BLOCK_BYTES / Long.BYTES], 0, firstTimestamp, firstValue);
+            for (int i = 1; i < samples.size(); i++) {
+                stream.write(samples.timestamp(i), Double.doubleToLongBits(samples.value(i)));
+            }
         }
         long[] words = Arrays.copyOf(stream.words(), Gorilla.wordsOf(stream.position() + 1));
         unsigned(out, (long) words.length * Long.BYTES, samples.size(), stream.position(), firstValue, firstTimestamp, stream.timestamp(),

@@ -2,20 +2,27 @@ package io.granary.persistence.rdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.timeseries.storage.DuplicatePolicy;
+import io.granary.modules.timeseries.storage.Gorilla;
 import io.granary.modules.timeseries.storage.Rule;
 import io.granary.modules.timeseries.storage.Samples;
 import io.granary.modules.timeseries.storage.Series;
+import io.granary.modules.timeseries.storage.SeriesEditor;
+import io.granary.modules.timeseries.storage.SeriesOptions;
 import io.granary.modules.timeseries.storage.Words;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,6 +77,28 @@ class TimeSeriesFormatTest {
                         + "[Label[name=l, value=v]] [] [1000=1.5, 2000=1.5, 3001=-7.0, 3002=NaN, 70000=1.0E100]");
         assertThat(text(payload(UNCOMPRESSED))).isEqualTo(text(rewritten(payload(UNCOMPRESSED), 0)))
                 .contains("uncompressed=true").endsWith("[1=1.0, 2=2.0, 3=3.0, 4=4.0]");
+    }
+
+    /** Redis appends to the last chunk, so a stream that is copied must have the bits and the state of one that is encoded. */
+    @Test
+    void theStoredStreamOfEachBlockIsThatOfItsSamples() {
+        try (NativeBytes buffer = new NativeBytes()) {
+            SeriesEditor series = SeriesEditor.create(buffer, new SeriesOptions(0, 4096, false, DuplicatePolicy.LAST, 0, 0), List.of());
+            for (int i = 0; i < 2000; i++) {
+                assertThat(series.put(1000L * i + i % 7 / 6, i < 1000 ? i % 13 : Math.sqrt(i), DuplicatePolicy.LAST)).isTrue();
+            }
+            assertThat(series.blocks()).isGreaterThan(10);
+            for (long block = 0; block < series.blocks(); block++) {
+                Samples samples = new Samples();
+                Gorilla stored = Objects.requireNonNull(series.readStream(block, samples));
+                Gorilla encoded = new Gorilla(new long[0], 0, samples.timestamp(0), Double.doubleToLongBits(samples.value(0)));
+                for (int i = 1; i < samples.size(); i++) {
+                    encoded.write(samples.timestamp(i), Double.doubleToLongBits(samples.value(i)));
+                }
+                assertThat(stored).usingRecursiveComparison().ignoringFields("words").isEqualTo(encoded);
+                assertThat(stored.words()).isEqualTo(Arrays.copyOf(encoded.words(), Gorilla.wordsOf(encoded.position())));
+            }
+        }
     }
 
     @Test

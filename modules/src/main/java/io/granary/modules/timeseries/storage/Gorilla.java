@@ -116,17 +116,22 @@ public final class Gorilla {
         if (wordsOf(end) > words.length) {
             words = Arrays.copyOf(words, 2 * wordsOf(end));
         }
-        put((1L << ones) - 1, prefixBits);
-        put(change, DELTA_BITS[ones]);
+        if (ones == 0) {
+            position++;
+        } else {
+            put((1L << ones) - 1, prefixBits);
+            put(change, DELTA_BITS[ones]);
+        }
         if (xor == 0) {
             position++;
         } else {
-            put(keepsWindow ? 1 : 3, 2);
-            if (!keepsWindow) {
+            if (keepsWindow) {
+                put(1, 2);
+            } else {
                 leading = newLeading;
                 trailing = newTrailing;
-                put(leading, LEADING_BITS);
-                put(Long.SIZE - 1L - leading - trailing, LENGTH_BITS);
+                long window = leading | ((Long.SIZE - 1L - leading - trailing) << LEADING_BITS);
+                put(3 | (window << 2), 2 + WINDOW_BITS);
             }
             put(xor >>> trailing, Long.SIZE - leading - trailing);
         }
@@ -162,25 +167,44 @@ public final class Gorilla {
 
     /** Reads the next sample. Returns false if its window is corrupt. Bits after the last word are zero. */
     public boolean read() {
-        int ones = Math.min(Long.numberOfTrailingZeros(~peek()), ONES_MAX);
+        long next = peek();
+        int ones = Math.min(Long.numberOfTrailingZeros(~next), ONES_MAX);
         position += Math.min(ones + 1, ONES_MAX);
-        if (ones > 0) {
+        if (ones == 0) {
+            next >>>= 1;
+        } else {
             int unused = Long.SIZE - DELTA_BITS[ones];
             delta += (take(DELTA_BITS[ones]) << unused) >> unused;
+            next = peek();
         }
         timestamp += delta;
-        if (take(1) == 0) {
+        if ((next & 1) == 0) {
+            position++;
             return true;
         }
-        if (take(1) != 0) {
-            leading = (int) take(LEADING_BITS);
-            trailing = Long.SIZE - 1 - leading - (int) take(LENGTH_BITS);
+        position += 2;
+        if ((next & 2) != 0) {
+            leading = (int) (next >>> 2) & LEADING_MAX;
+            trailing = Long.SIZE - 1 - leading - ((int) (next >>> (2 + LEADING_BITS)) & (Long.SIZE - 1));
+            position += WINDOW_BITS;
         }
         if (trailing < 0 || leading == NO_WINDOW) {
             return false;
         }
         value ^= take(Long.SIZE - leading - trailing) << trailing;
         return true;
+    }
+
+    /** Removes the bits before a position, such as the header of a block. The rest moves to the beginning of the stream. */
+    void removeBefore(long first) {
+        long end = position;
+        long[] moved = new long[wordsOf(end - first)];
+        for (int i = 0; i < moved.length; i++) {
+            position = first + (long) i * Long.SIZE;
+            moved[i] = peek();
+        }
+        words = moved;
+        position = end - first;
     }
 
     private long take(int bits) {

@@ -204,9 +204,24 @@ public class Series implements SampleSource {
         decode(block, into);
     }
 
-    final void decode(long block, Samples into) {
+    /**
+     * As {@link #readBlock}, and returns the stream of these samples after the last one. Returns null if the stored stream differs from it,
+     * because the block has a scale or expired samples.
+     */
+    public final @Nullable Gorilla readStream(long block, Samples into) {
+        words.reopen();
+        Gorilla stream = decode(block, into);
+        if (firstTimestamp(block) < retainedFrom() || Block.scale(words.get(indexOf(block) + Block.COUNT_WORD)) > 0) {
+            return null;
+        }
+        stream.removeBefore(Block.HEADER_BITS);
+        return stream;
+    }
+
+    final Gorilla decode(long block, Samples into) {
         int before = into.size();
-        if (decodeAll(block, into) == null) {
+        Gorilla stream = decodeAll(block, into);
+        if (stream == null) {
             throw new IllegalStateException("a block of a time series is corrupt");
         }
         int expired = before;
@@ -216,6 +231,7 @@ public class Series implements SampleSource {
         if (expired > before) {
             into.remove(before, expired);
         }
+        return stream;
     }
 
     private @Nullable Gorilla decodeAll(long block, Samples into) {

@@ -1,5 +1,7 @@
 package io.granary.modules.timeseries.storage;
 
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.resp.Segments;
 import io.granary.slots.tree.ByteTree;
 import java.lang.foreign.MemorySegment;
@@ -64,6 +66,11 @@ public class Words {
         return base + position;
     }
 
+    /** Whether some words are in one leaf. If so, {@code base} is the one of this leaf. */
+    final boolean areContiguous(long index, int count) {
+        return count > 0 && address(index * Long.BYTES) + (long) count * Long.BYTES <= base + end;
+    }
+
     final long get(long index) {
         long position = index * Long.BYTES;
         long address = address(position);
@@ -79,6 +86,10 @@ public class Words {
 
     final long[] get(long index, int count) {
         long[] words = new long[count];
+        if (areContiguous(index, count)) {
+            MemorySegment.copy(memory, LONG, base + index * Long.BYTES, words, 0, count);
+            return words;
+        }
         for (int i = 0; i < count; i++) {
             words[i] = get(index + i);
         }

@@ -1,5 +1,7 @@
 package io.granary.modules.timeseries.storage;
 
+import static io.granary.slots.memory.Layouts.LONG;
+
 import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 
@@ -32,6 +34,10 @@ abstract class WritableWords extends Words {
     }
 
     final void set(long index, long[] words, int count) {
+        if (areContiguous(index, count)) {
+            MemorySegment.copy(words, 0, memory, LONG, base + index * Long.BYTES, count);
+            return;
+        }
         for (int i = 0; i < count; i++) {
             set(index + i, words[i]);
         }
