@@ -703,7 +703,7 @@ class EffectsOfCommandsTest {
         CallSettings plain = CallSettings.DEFAULT;
         node.settings(new CallSettings(
                 plain.policy(), 0, 1, 10, plain.stringBytesMax(), ExpiredKeys.REMOVED, true, true, plain.limits(), false, plain.search(),
-                TimeSeriesSettings.DEFAULT));
+                TimeSeriesSettings.DEFAULT, plain.filters()));
         node.record();
 
         assertThat(effects("SET a 1 PXAT 1")).isEqualTo("SET a 1 PXAT 1");

@@ -126,7 +126,7 @@ class TimeSeriesTest {
         TimeSeriesSettings defaults = new TimeSeriesSettings(
                 7, 128, false, "sum", 1, 0.5, Objects.requireNonNull(TimeSeriesSettings.Compaction.parse("avg:1M:1d:5s")));
         server.settings(new CallSettings(usual.policy(), 0, 1, 10, usual.stringBytesMax(), usual.expiredKeys(), false, false,
-                usual.limits(), false, usual.search(), defaults));
+                usual.limits(), false, usual.search(), defaults, usual.filters()));
         server.record();
         assertThat(effectsOf("TS.ADD a * 1 LABELS l v")).containsExactly(
                 "TS.CREATE a RETENTION 7 CHUNK_SIZE 128 ENCODING COMPRESSED DUPLICATE_POLICY SUM IGNORE 1 0.5 LABELS l v",

@@ -17,7 +17,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -26,7 +25,7 @@ import java.util.List;
 /** The commands that create Bloom filters, add items to them, and look for items. */
 public final class BloomCommands {
 
-    public static final ValueKind KIND = new ChunkedKind(ValueType.BLOOM, FeatureLevel.V0_7_0, ChainHeader::new, "BF.LOADCHUNK");
+    public static final ChunkedKind KIND = new ChunkedKind(ValueType.BLOOM, FeatureLevel.V0_7_0, ChainHeader::new, "BF.LOADCHUNK");
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.BLOOM,
@@ -81,17 +80,16 @@ public final class BloomCommands {
             throw SketchValue.isIn(call, record, ValueType.BLOOM) ? new CommandException("ERR item exists") : Errors.WRONG_TYPE;
         }
         options.create(call);
-        call.changed(1, null);
-        call.reply().ok();
+        ChunkedKind.reserved(call);
     }
 
     private static void addOne(SlotCall call) {
-        addItems(call, FilterOptions.defaults());
+        addItems(call, FilterOptions.defaults(call));
     }
 
     private static void addMany(SlotCall call) {
         long mark = call.reply().buffer().mark();
-        call.reply().arrayBefore(mark, addItems(call, FilterOptions.defaults()));
+        call.reply().arrayBefore(mark, addItems(call, FilterOptions.defaults(call)));
     }
 
     private static void insert(SlotCall call) {

@@ -1,10 +1,14 @@
 package io.granary.modules.bloom;
 
+import static io.granary.slots.command.FilterSettings.CAPACITY_MAX;
+import static io.granary.slots.command.FilterSettings.EXPANSION_MAX;
+
 import io.granary.modules.sketch.SketchCommands;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FilterSettings;
 import io.granary.slots.command.SlotCall;
 
 /**
@@ -23,22 +27,27 @@ final class FilterOptions {
     private static final CommandException BAD_EXPANSION_OF_INSERT = new CommandException("Bad expansion");
     private static final CommandException NOT_CREATED = new CommandException("ERR could not create filter");
 
-    private static final long CAPACITY_MAX = 1L << 30;
-    private static final long EXPANSION_MAX = 32_768;
-
     /** Higher error rates count as this one. */
     private static final double ERROR_MAX = 0.25;
 
-    private double error = 0.01;
-    private long capacity = 100;
-    private long expansion = 2;
+    private double error;
+    private long capacity;
+    private long expansion;
     private boolean fixed;
     private boolean creating = true;
     private int items;
 
+    private FilterOptions(SlotCall call) {
+        FilterSettings.Bloom defaults = call.settings().filters().bloom();
+        error = Math.min(ERROR_MAX, defaults.error());
+        capacity = defaults.capacity();
+        expansion = defaults.expansion();
+        fixed = expansion == 0;
+    }
+
     /** The options of BF.ADD and BF.MADD, which have none. */
-    static FilterOptions defaults() {
-        FilterOptions options = new FilterOptions();
+    static FilterOptions defaults(SlotCall call) {
+        FilterOptions options = new FilterOptions(call);
         options.items = 2;
         return options;
     }
@@ -61,7 +70,9 @@ final class FilterOptions {
         if (!header.add(capacity, fixed ? error : error / 2)) {
             throw NOT_CREATED;
         }
-        return BloomValue.create(call, header);
+        BloomValue created = BloomValue.create(call, header);
+        BloomCommands.KIND.repeatNew(call, header);
+        return created;
     }
 
     private static boolean isRate(double value) {
@@ -72,7 +83,7 @@ final class FilterOptions {
 
     static FilterOptions ofReserve(SlotCall call) {
         Request request = call.request();
-        FilterOptions options = new FilterOptions();
+        FilterOptions options = new FilterOptions(call);
         options.error = Arguments.decimal(request, 2, BAD_ERROR);
         if (!isRate(options.error)) {
             throw ERROR_OUT_OF_RANGE;
@@ -82,7 +93,7 @@ final class FilterOptions {
         if (options.capacity < 1 || options.capacity > CAPACITY_MAX) {
             throw Errors.err("capacity must be in the range [1, " + CAPACITY_MAX + "]");
         }
-        options.fixed = SketchCommands.find(call, 4, "NONSCALING") > 0;
+        options.fixed |= SketchCommands.find(call, 4, "NONSCALING") > 0;
         int word = SketchCommands.find(call, 4, "EXPANSION");
         if (word > 0) {
             options.readExpansion(call, word + 1);
@@ -107,7 +118,7 @@ final class FilterOptions {
     // -- BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...]
 
     static FilterOptions ofInsert(SlotCall call) {
-        FilterOptions options = new FilterOptions();
+        FilterOptions options = new FilterOptions(call);
         int next = 2;
         while (next < call.argc() && options.items == 0) {
             next = options.readOption(call, next);

@@ -4,6 +4,7 @@ import static io.granary.slots.command.CommandFlag.DENYOOM;
 import static io.granary.slots.command.CommandFlag.FAST;
 import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.CommandFlag.WRITE;
+import static io.granary.slots.command.FilterSettings.CAPACITY_MAX;
 import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RO;
@@ -20,9 +21,9 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.FilterSettings;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import java.util.List;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** The commands that create Cuckoo filters, and add, delete and look for items. */
 public final class CuckooCommands {
 
-    public static final ValueKind KIND = new ChunkedKind(ValueType.CUCKOO, FeatureLevel.V0_7_0, CuckooHeader::new, "CF.LOADCHUNK");
+    public static final ChunkedKind KIND = new ChunkedKind(ValueType.CUCKOO, FeatureLevel.V0_7_0, CuckooHeader::new, "CF.LOADCHUNK");
 
     private static final String INSERT_SYNOPSIS = "key [CAPACITY capacity:integer] [NOCREATE] ITEMS item:string [item:string ...]";
     private static final String FOR_ONE = "O(K) where K is the number of tables.";
@@ -96,24 +97,22 @@ public final class CuckooCommands {
     private static final CommandException BAD_CAPACITY = new CommandException("Bad capacity");
     private static final CommandException NO_MEMORY = new CommandException("ERR Insufficient memory to create filter");
 
-    /** The defaults of Redis's directives {@code cf-initial-size} and {@code cf-max-expansions}. */
-    private static final long CAPACITY_DEFAULT = 1024;
-    private static final int TABLES_MAX = 32;
-
-    private static final long CAPACITY_MAX = 1L << 30;
-
     private CuckooCommands() {}
 
     // -- new filters
+
+    private static FilterSettings.Cuckoo defaults(SlotCall call) {
+        return call.settings().filters().cuckoo();
+    }
 
     private static void reserve(SlotCall call) {
         if (call.argc() % 2 == 0) {
             throw Errors.wrongArity("cf.reserve");
         }
         long capacity = Arguments.integer(call.request(), 2, BAD_CAPACITY);
-        int moves = option(call, "MAXITERATIONS", CuckooHeader.MOVES_DEFAULT, 1, CuckooHeader.MOVES_MAX);
-        int bucketSize = option(call, "BUCKETSIZE", CuckooHeader.BUCKET_SIZE_DEFAULT, 1, CuckooHeader.BUCKET_SIZE_MAX);
-        int expansion = option(call, "EXPANSION", CuckooHeader.EXPANSION_DEFAULT, 0, CuckooHeader.EXPANSION_MAX);
+        int moves = option(call, "MAXITERATIONS", defaults(call).moves(), 1, FilterSettings.MOVES_MAX);
+        int bucketSize = option(call, "BUCKETSIZE", defaults(call).bucketSize(), 1, FilterSettings.BUCKET_SIZE_MAX);
+        int expansion = option(call, "EXPANSION", defaults(call).expansion(), 0, FilterSettings.EXPANSION_MAX);
         if (capacity < 2L * bucketSize || capacity > CAPACITY_MAX) {
             throw new CommandException("Capacity must be in the range [2 * BUCKETSIZE, " + CAPACITY_MAX + "]");
         }
@@ -121,8 +120,7 @@ public final class CuckooCommands {
             throw EXISTS;
         }
         create(call, capacity, bucketSize, moves, expansion);
-        call.changed(1, null);
-        call.reply().ok();
+        ChunkedKind.reserved(call);
     }
 
     private static int option(SlotCall call, String word, int byDefault, int min, int max) {
@@ -142,7 +140,9 @@ public final class CuckooCommands {
 
     private static long create(SlotCall call, long capacity, int bucketSize, int moves, int expansion) {
         Header header = CuckooFilter.newHeader(call).begin(roundedUp(capacity / bucketSize), bucketSize, moves, (int) roundedUp(expansion));
-        return SketchValue.create(call, ValueType.CUCKOO, header, NO_MEMORY);
+        long record = SketchValue.create(call, ValueType.CUCKOO, header, NO_MEMORY);
+        KIND.repeatNew(call, header);
+        return record;
     }
 
     /** The next power of two; 0 for 0. */
@@ -155,12 +155,14 @@ public final class CuckooCommands {
     /** The filter to which a command adds items. A capacity of 0 means that a missing key is not created. */
     private static CuckooFilter filterToFill(SlotCall call, long capacity) {
         long record = call.lookupWrite(1);
+        FilterSettings.Cuckoo defaults = defaults(call);
         if (record == SlotStore.NONE && capacity > 0) {
-            record = create(call, capacity, CuckooHeader.BUCKET_SIZE_DEFAULT, CuckooHeader.MOVES_DEFAULT, CuckooHeader.EXPANSION_DEFAULT);
+            long atLeastTwoBuckets = Math.max(capacity, 2L * defaults.bucketSize());
+            return new CuckooFilter(call, create(call, atLeastTwoBuckets, defaults.bucketSize(), defaults.moves(), defaults.expansion()));
         }
         CuckooFilter filter = new CuckooFilter(call, record);
         // A followed server may allow more tables.
-        if (filter.header().blocks() >= TABLES_MAX && !call.settings().streamed()) {
+        if (filter.header().blocks() >= defaults.tablesMax() && !call.settings().streamed()) {
             throw new CommandException("Maximum expansions reached");
         }
         return filter;
@@ -172,7 +174,7 @@ public final class CuckooCommands {
     }
 
     private static void add(SlotCall call, boolean onlyNew) {
-        Outcome outcome = add(filterToFill(call, CAPACITY_DEFAULT), 2, onlyNew);
+        Outcome outcome = add(filterToFill(call, defaults(call).capacity()), 2, onlyNew);
         switch (outcome) {
             case ADDED -> call.changed(1, null);
             case KNOWN -> { }
@@ -184,7 +186,7 @@ public final class CuckooCommands {
 
     /** As in Redis, only the first letter of an option counts. */
     private static void insert(SlotCall call, boolean onlyNew) {
-        long capacity = CAPACITY_DEFAULT;
+        long capacity = defaults(call).capacity();
         boolean creating = true;
         int word = 2;
         for (; word < call.argc() && SketchCommands.letter(call, word, 0) != 'i'; word++) {
@@ -202,7 +204,8 @@ public final class CuckooCommands {
 
     private static long capacity(SlotCall call, int argument) {
         long capacity = Arguments.integer(call.request(), argument, BAD_CAPACITY);
-        if (capacity < 2L * CuckooHeader.BUCKET_SIZE_DEFAULT || capacity > CAPACITY_MAX) {
+        // the primary may have smaller buckets
+        if (capacity < 2L * (call.settings().streamed() ? 1 : defaults(call).bucketSize()) || capacity > CAPACITY_MAX) {
             throw new CommandException("Capacity must be in the range [cf-bucket-size * 2, " + CAPACITY_MAX + "]");
         }
         return capacity;

@@ -1,5 +1,6 @@
 package io.granary.modules.cuckoo;
 
+import static io.granary.slots.command.FilterSettings.BUCKET_SIZE_MAX;
 import static io.granary.slots.memory.Layouts.SHORT;
 
 import io.granary.modules.sketch.Header;
@@ -16,15 +17,6 @@ import io.granary.slots.packed.NativeBytes;
  * <p>These are the bytes that CF.SCANDUMP returns first.
  */
 public final class CuckooHeader extends Header {
-
-    /** The defaults of Redis's directives {@code cf-bucket-size}, {@code cf-max-iterations} and {@code cf-expansion-factor}. */
-    public static final int BUCKET_SIZE_DEFAULT = 2;
-    public static final int MOVES_DEFAULT = 20;
-    public static final int EXPANSION_DEFAULT = 1;
-
-    static final int BUCKET_SIZE_MAX = 255;
-    static final int MOVES_MAX = 65_535;
-    static final int EXPANSION_MAX = 32_768;
 
     private static final int TABLES_MAX = 65_535;
 

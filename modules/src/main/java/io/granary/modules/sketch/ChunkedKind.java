@@ -2,6 +2,7 @@ package io.granary.modules.sketch;
 
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.FilterSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -40,6 +41,26 @@ public final class ChunkedKind extends SketchKind {
             call.reply().bulk(chunk, 0, length);
         }
         return length > 0;
+    }
+
+    /** Replicates the header of the filter that a call has created, unless this node has the usual defaults, which replicas apply. */
+    public void repeatNew(SlotCall call, Header header) {
+        if (repeatsNew(call)) {
+            call.precede(4).arg(loadCommand).arg(call.request(), 1).arg(1).argCopy(header.bytes().segment(), 0, header.length());
+        }
+    }
+
+    /** Ends a call that has created an empty filter. */
+    public static void reserved(SlotCall call) {
+        call.changed(1, null);
+        if (repeatsNew(call)) {
+            call.repeatNothing();
+        }
+        call.reply().ok();
+    }
+
+    private static boolean repeatsNew(SlotCall call) {
+        return call.recording() && !call.settings().filters().equals(FilterSettings.DEFAULT);
     }
 
     @Override

@@ -3,11 +3,13 @@ package io.granary.node.condition;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.CollectionSettings;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.FilterDirectives;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.SearchDirectives;
 import io.granary.node.config.TimeSeriesDirectives;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.FilterSettings;
 import java.util.List;
 
 /** Creates the settings on which data commands depend. When one of the directives changes, it replaces all settings at once. */
@@ -28,6 +30,7 @@ public final class CallSettingsSource {
     private final CollectionSettings collections;
     private final SearchDirectives search;
     private final TimeSeriesDirectives timeSeries;
+    private final FilterDirectives filters;
     private volatile CallSettings current;
     private volatile CallSettings ofStream;
 
@@ -55,6 +58,8 @@ public final class CallSettingsSource {
         search.onChange(this::refresh);
         timeSeries = new TimeSeriesDirectives(configuration);
         timeSeries.onChange(this::refresh);
+        filters = new FilterDirectives(configuration);
+        filters.onChange(this::refresh);
         condition.importing(importMode.value());
         refresh();
     }
@@ -62,14 +67,15 @@ public final class CallSettingsSource {
     private synchronized void refresh() {
         current = settings(Math.min(bulkBytesMax.value(), STRING_BYTES_MAX),
                 condition.paused() || condition.replica() ? ExpiredKeys.HIDDEN : ExpiredKeys.REMOVED);
-        ofStream = settings(STRING_BYTES_MAX, ExpiredKeys.SEEN);
+        // a primary with other defaults for filters replicates the header of each new one
+        ofStream = settings(STRING_BYTES_MAX, ExpiredKeys.SEEN).with(FilterSettings.DEFAULT);
     }
 
     private CallSettings settings(long stringBytesMax, ExpiredKeys expiredKeys) {
         return new CallSettings(memory.policy(), memoryBytesMax.value(), decayMinutes.intValue(), logFactor.intValue(),
                 stringBytesMax, expiredKeys, lazyExpire.value(), lazyServerDelete.value(),
                 collections.current(), expiredKeys != ExpiredKeys.SEEN && compressesBitmaps.value(), search.current(),
-                timeSeries.current());
+                timeSeries.current(), filters.current());
     }
 
     /** For the calls of clients. */

@@ -21,6 +21,7 @@ public final class Directives {
             new Part("Encodings", EncodingDirectives.TABLE),
             new Part("Search", SearchDirectives.TABLE),
             new Part("Time series", TimeSeriesDirectives.TABLE),
+            new Part("Bloom and Cuckoo filters", FilterDirectives.TABLE),
             new Part("Sources", SourceDirectives.TABLE),
             new Part("Persistence", PersistenceDirectives.TABLE),
             new Part("Replication", ReplicationDirectives.TABLE),

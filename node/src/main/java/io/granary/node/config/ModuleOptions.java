@@ -13,13 +13,14 @@ import java.util.Map;
  */
 public record ModuleOptions(Map<String, String> directives, boolean complete) {
 
-    private static final Map<String, Map<String, String>> BY_MODULE =
-            Map.of("timeseries", TimeSeriesDirectives.BY_OPTION, "search", SearchDirectives.BY_OPTION);
+    private static final Map<String, Map<String, String>> BY_MODULE = Map.of(
+            "timeseries", TimeSeriesDirectives.BY_OPTION, "search", SearchDirectives.BY_OPTION,
+            "bf", FilterDirectives.BY_OPTION, "bloom", FilterDirectives.BY_OPTION);
 
     /**
      * Translates options. The first of repeated ones applies.
      *
-     * @param module its name in {@code MODULE LIST}
+     * @param module its name in {@code MODULE LIST}, or in the name of its file
      */
     public static ModuleOptions of(String module, List<String> words) {
         Map<String, String> known = BY_MODULE.getOrDefault(module, Map.of());

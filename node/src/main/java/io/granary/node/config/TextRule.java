@@ -24,6 +24,7 @@ enum TextRule {
     IPV6("an IPv6 address"),
     PEER_NAMES("names in one argument, separated by spaces"),
     DISTANCE("a non-negative number"),
+    RATE("a number between 0 and 1"),
     COMPACTIONS("rules, separated by semicolons"),
     /** A text with variables in braces, where two opening braces are a brace itself. */
     TITLE_TEMPLATE("a template");
@@ -60,6 +61,7 @@ enum TextRule {
             case IPV6 -> text.isEmpty() || isIp(text) && text.contains(":") ? null : "Invalid IPv6 address";
             case PEER_NAMES -> peerNamesObjection(text);
             case DISTANCE -> DoubleParser.parse(text) >= 0 ? null : "argument must be a non-negative number";
+            case RATE -> DoubleParser.parse(text) > 0 && DoubleParser.parse(text) < 1 ? null : "argument must be a number between 0 and 1";
             case COMPACTIONS -> TimeSeriesSettings.Compaction.parse(text) != null ? null
                     : "a rule is aggregator:bucketDuration:retention[:alignment], with the units m (milliseconds), s, M, h and d";
             case TITLE_TEMPLATE -> isTitle(text) ? null : "template format is invalid or contains unknown variables";

@@ -12,6 +12,7 @@ import io.granary.node.process.MemoryConsumer;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.DeliveryLog;
@@ -47,6 +48,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     private final LockedExecution locked;
     private final Unit unit = new Unit();
     private final boolean repeats;
+    private boolean usesOwnDefaults;
     private int slot;
     private long nowMs;
     private boolean changed;
@@ -97,6 +99,19 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         return ran;
     }
 
+    /** Gives new filters the defaults of this node. Redis does not replicate its own defaults, and expects equal ones here. */
+    public void useOwnDefaults() {
+        usesOwnDefaults = true;
+    }
+
+    private CallSettings settings() {
+        CallSettings own = services.callSettings();
+        if (!repeats) {
+            return own;
+        }
+        return usesOwnDefaults ? services.streamSettings().with(own.filters()) : services.streamSettings();
+    }
+
     /** Tells the readers of the log that it has grown. No lock is held. */
     public void wakeReaders() {
         if (log.active()) {
@@ -124,7 +139,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
             }
             slot = ofKeys;
             nowMs = services.clock().unixMs();
-            call.begin(caller, repeats ? services.streamSettings() : services.callSettings());
+            call.begin(caller, settings());
             changed = false;
             step.run();
             endUnit();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.granary.node.kit.TestNode;
+import io.granary.slots.command.FilterSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -246,9 +247,9 @@ class ConfigReaderTest {
         assertThat(read("loadmodule ./modules/rejson.so", "loadmodule redisbloom.so", "loadmodule /lib/libvalkey_bloom.so").withoutEffect())
                 .isEmpty();
         assertThat(read("loadmodule /m/redisearch.so NOGC", "loadmodule /m/redisgears.so", "search-workers 4",
-                "search-_numeric-compress no", "bf-error-rate 0.001", "json.max-path-limit 128").withoutEffect())
+                "search-_numeric-compress no", "json.max-path-limit 128").withoutEffect())
                 .containsExactly("the options of loadmodule redisearch.so", "loadmodule redisgears.so", "search-workers",
-                        "search-_numeric-compress", "bf-error-rate", "json.max-path-limit");
+                        "search-_numeric-compress", "json.max-path-limit");
     }
 
     @Test
@@ -273,6 +274,20 @@ class ConfigReaderTest {
                 .contains(entry("search-max-search-results", "10000"), entry("search-on-timeout", "fail"));
         assertThat(read.withoutEffect())
                 .containsExactly("some options of loadmodule redistimeseries.so", "the invalid value of search-min-prefix");
+    }
+
+    @Test
+    void theEntryPointOfRedisStackIsAcceptedWithTheOptionsOfFilters() throws Exception {
+        String arguments = "--dir " + folder + " --protected-mode no --daemonize no --loadmodule /lib/rediscompat.so "
+                + "--loadmodule /lib/redisearch.so MAXSEARCHRESULTS 10000 MAXAGGREGATERESULTS 10000 --loadmodule /lib/redistimeseries.so "
+                + "--loadmodule /lib/rejson.so --loadmodule /lib/redisbloom.so ERROR_RATE 0.001 initial_size 500 CF_MAX_EXPANSIONS 8 "
+                + "--loadmodule /lib/redisgears.so v8-plugin-path /lib/libredisgears_v8_plugin.so --cf-bucket-size 4";
+        Configuration read = Configuration.of(ServerArguments.of(arguments.split(" ", -1)), InputStream.nullInputStream());
+
+        assertThat(new FilterDirectives(read).current())
+                .isEqualTo(new FilterSettings(new FilterSettings.Bloom(0.001, 500, 2), new FilterSettings.Cuckoo(1024, 4, 20, 1, 8)));
+        assertThat(read.withoutEffect()).containsExactly("loadmodule rediscompat.so", "loadmodule redisgears.so");
+        assertThatThrownBy(() -> read("loadmodule redisbloom.so ERROR_RATE 1")).hasMessageContaining("between 0 and 1");
     }
 
     @Test

@@ -34,9 +34,9 @@ final class ConfigurationReference {
             for the default user takes precedence over `requirepass`. The `sentinel` directive is rejected.
 
             JSON, search, time series, Bloom filters, vector sets and TLS are built in, so `loadmodule` lines for them load nothing.
-            Their options set the matching `ts-*` and `search-*` directives, such as `RETENTION_POLICY` for `ts-retention-policy`,
+            Their options set the matching directives, such as `RETENTION_POLICY` for `ts-retention-policy`,
             unless a line of its own sets the directive. Lines for Gears and Graph, which Granary does not support, are ignored. Any
-            other module is an error. Other options, and module settings (`search-*`, `bf-*`, `cf-*`, `ts-*`, `json.*`) that are not
+            other module is an error. Other options, and module settings (`search-*`, `ts-*`, `json.*`) that are not
             listed below, have no effect, and are logged.
 
             A JVM cannot daemonize itself, so the `bin/granary-server` launcher implements `daemonize yes`.

@@ -18,6 +18,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
  * @param compressesBitmaps {@code bitmap-default-roaring}: whether commands that write bits create compressed bitmaps
  * @param search the directives that begin with {@code search-}
  * @param timeSeries the directives that begin with {@code ts-}
+ * @param filters the directives that begin with {@code bf-} and {@code cf-}
  */
 public record CallSettings(
         EvictionPolicy policy,
@@ -31,13 +32,14 @@ public record CallSettings(
         CollectionLimits limits,
         boolean compressesBitmaps,
         SearchSettings search,
-        TimeSeriesSettings timeSeries) {
+        TimeSeriesSettings timeSeries,
+        FilterSettings filters) {
 
     /** The default values of redis.conf. */
     public static final CallSettings DEFAULT = new CallSettings(
             EvictionPolicy.NOEVICTION, 0, 1, 10, 512L * 1024 * 1024, ExpiredKeys.REMOVED, false, false,
             CollectionLimits.DEFAULT, false,
-            SearchSettings.DEFAULT, TimeSeriesSettings.DEFAULT);
+            SearchSettings.DEFAULT, TimeSeriesSettings.DEFAULT, FilterSettings.DEFAULT);
 
     /** Whether {@code maxmemory} is set. */
     public boolean memoryLimited() {
@@ -67,14 +69,21 @@ public record CallSettings(
         return new CallSettings(
                 policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, rule, lazyExpire, lazyServerDelete,
                 limits,
-                compressesBitmaps, search, timeSeries);
+                compressesBitmaps, search, timeSeries, filters);
     }
 
     /** The same settings with other ones for searches. */
     public CallSettings with(SearchSettings other) {
         return new CallSettings(
                 policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, expiredKeys, lazyExpire, lazyServerDelete, limits,
-                compressesBitmaps, other, timeSeries);
+                compressesBitmaps, other, timeSeries, filters);
+    }
+
+    /** The same settings with other ones for filters. */
+    public CallSettings with(FilterSettings other) {
+        return new CallSettings(
+                policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, expiredKeys, lazyExpire, lazyServerDelete, limits,
+                compressesBitmaps, search, timeSeries, other);
     }
 
     /** Whether Redis would share its objects for small integers. It does not if each key needs its own access clock. */

@@ -23,7 +23,7 @@ class SlotCallTest {
     private static CallSettings with(EvictionPolicy policy, boolean keepExpired) {
         ExpiredKeys rule = keepExpired ? ExpiredKeys.HIDDEN : ExpiredKeys.REMOVED;
         return new CallSettings(policy, 0, 1, 0, 1 << 20, rule, false, false, CollectionLimits.DEFAULT, false, SearchSettings.DEFAULT,
-                TimeSeriesSettings.DEFAULT);
+                TimeSeriesSettings.DEFAULT, FilterSettings.DEFAULT);
     }
 
     @AfterEach

@@ -19,7 +19,7 @@ final class LeastRecentlyModifiedTest {
             CallSettings d = CallSettings.DEFAULT;
             server.settings(new CallSettings(policy, 1 << 30, d.lfuDecayMinutes(), d.lfuLogFactor(), d.stringBytesMax(),
                     ExpiredKeys.REMOVED, false, false, d.limits(), false, d.search(),
-                TimeSeriesSettings.DEFAULT));
+                TimeSeriesSettings.DEFAULT, d.filters()));
             server.ask("SET k 1");
             server.advance(100_000);
             server.ask("GET k");

@@ -396,7 +396,7 @@ public final class InProcess implements Conversation {
         settings(new CallSettings(
                 policy, memoryMax, decayMinutes, settings.lfuLogFactor(), longest, settings.expiredKeys(),
                 settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses, settings.search(),
-                TimeSeriesSettings.DEFAULT));
+                TimeSeriesSettings.DEFAULT, settings.filters()));
     }
 
     /** The limits in the order of the record, one of them replaced. */

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,10 +46,6 @@ final class ModuleSettings {
             new Setting("cf-max-iterations", "bf", "20"),
             new Setting("cf-expansion-factor", "bf", "1"),
             new Setting("cf-max-expansions", "bf", "32"));
-
-    /** {@link ModuleOptions} lacks these options, because Granary lacks their directives. */
-    private static final Map<String, String> BLOOM_OPTIONS =
-            Map.of("ERROR_RATE", "bf-error-rate", "INITIAL_SIZE", "bf-initial-size", "CF_MAX_EXPANSIONS", "cf-max-expansions");
 
     /** The replies of each node for {@link #SETTINGS}. */
     private final Map<Address, List<Frame>> ofNodes = new LinkedHashMap<>();
@@ -134,9 +129,7 @@ final class ModuleSettings {
         if (words == null) {
             return null;
         }
-        return IntStream.range(1, words.size())
-                .filter(i -> setting.directive.equals(BLOOM_OPTIONS.get(words.get(i - 1).toUpperCase(Locale.ROOT)))).mapToObj(words::get)
-                .findFirst().orElse(ModuleOptions.of(setting.module, words).directives().getOrDefault(setting.directive, setting.usual));
+        return ModuleOptions.of(setting.module, words).directives().getOrDefault(setting.directive, setting.usual);
     }
 
     private static boolean areEqual(String one, String other) {

@@ -83,6 +83,33 @@ class FollowCheckTest {
         }
     }
 
+    /** As Redis always does, a server with the usual defaults replicates only the request that creates a filter. */
+    @Test
+    @Tag("system")
+    void aFilterThatAFollowedRequestCreatesHasTheDefaultsOfTheCluster() throws IOException {
+        setFilterCapacity(500);
+        try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection old = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);
+                Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            Run.expecting(0, "follow", server.node(0).address(), any);
+            // the slot of this key belongs to the first node
+            old.call("BF.ADD", "b", "item");
+            await().until(() -> node.call("EXISTS", "b").text().equals("1"));
+            assertThat(node.call("BF.INFO", "b", "CAPACITY").items().getFirst().text()).isEqualTo("500");
+            Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        } finally {
+            setFilterCapacity(100);
+        }
+    }
+
+    private static void setFilterCapacity(int capacity) throws IOException {
+        for (EmbeddedNode node : cluster.nodes()) {
+            try (Connection connection = Connection.open(Address.parse(node.address()), TIMEOUT_MS)) {
+                connection.call("CONFIG", "SET", "bf-initial-size", capacity);
+            }
+        }
+    }
+
     @Test
     @Tag("system")
     void aCompactionRuleIsFollowedOnlyWithinOneSlot() throws IOException {

@@ -167,6 +167,9 @@ public final class FollowedCommand {
     private void take(ClientSession session, FollowPlan plan) {
         DispatchServices shared = services.get();
         BackgroundCommands own = commands.apply(session);
+        if (!plan.isOfPair()) {
+            own.useOwnDefaults();
+        }
         Steps steps = new Steps(shared, own, following.takesSteps(plan), firstDatabase(plan.standaloneServer()), plan.isOfPair());
         StepStream stream = new StepStream(
                 shared, replicas, changes, own, steps, session.channel(), () -> announce.accept(session));
