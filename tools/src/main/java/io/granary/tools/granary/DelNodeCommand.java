@@ -87,19 +87,18 @@ final class DelNodeCommand implements Callable<Integer> {
         if (objection.isPresent()) {
             throw new IOException(objection.get());
         }
-        // the operator may have taken long to answer
-        Deadline deadline = options.deadline();
-        Optional<ClusterVoters> voters = leaving.moveVote(deadline);
+        // each step has its own deadline, because the operator's answer or a full sync may have taken long
+        Optional<ClusterVoters> voters = leaving.moveVote(options.deadline());
         voters.ifPresent(now -> screen.say("Voters: " + now.text()));
-        Map<NodeReport, NodeReport> moved = leaving.moveReplicas(deadline).orElseThrow(() -> new IOException(
+        Map<NodeReport, NodeReport> moved = leaving.moveReplicas(options.deadline()).orElseThrow(() -> new IOException(
                 "a replica of " + leaver.address() + " has not got another primary's data after " + options.timeout()
                         + "; del-node may be repeated"));
         moved.forEach((replica, primary) -> screen.say(replica.address() + " follows " + primary.address() + " now"));
-        if (!leaving.forget(deadline)) {
+        if (!leaving.forget(options.deadline())) {
             throw new IOException("some nodes still know " + leaver.address() + " after " + options.timeout()
                     + "; del-node may be repeated with its id");
         }
-        Map<String, Object> facts = tell(leaver, moved, leaving.reset(deadline));
+        Map<String, Object> facts = tell(leaver, moved, leaving.reset(options.deadline()));
         leaving.warning().ifPresent(screen::warn);
         voters.ifPresent(now -> now.findings().forEach(screen::say));
         return facts;
