@@ -118,14 +118,14 @@ public final class Rollout {
             return "Waiting until these pods are ready:"
                     + unready.stream().map(pod -> "\n  " + pod.name() + ": " + pod.diagnosis().reason()).collect(Collectors.joining());
         }
-        // the restart of a single pod is an outage at any time
-        return pods.size() == 1 ? evict(pods.getFirst()) : restartNext(pods, nodes);
+        return restartNext(pods, nodes);
     }
 
     /** Requires that all pods are ready, and that one is outdated. */
     private String restartNext(List<Pod> pods, PodNodes nodes) throws IOException {
         Survey cluster = nodes.cluster();
-        Optional<String> problem = silentPod(pods, nodes).or(() -> Stability.beforeRestart(cluster));
+        // a single pod depends on no other, and may have no cluster
+        Optional<String> problem = pods.size() == 1 ? Optional.empty() : silentPod(pods, nodes).or(() -> Stability.beforeRestart(cluster));
         if (problem.isEmpty() && !begun) {
             problem = begin(cluster);
         }

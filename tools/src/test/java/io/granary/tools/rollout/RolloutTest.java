@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A rollout against a stand-in for the API server. One node answers for all pods; {@code KubernetesTest} has a real cluster. */
 @Tag("system")
@@ -147,10 +149,12 @@ class RolloutTest {
         assertThat(pods.getFirst().outdated()).isTrue();
     }
 
-    @Test
-    void flushedKeysDelayARolloutAsTheyStopAnUpgradeButAnOutageIsOnlyAnnounced() throws IOException {
-        addPod(true, true);
-        addPod(false, true);
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void flushedKeysDelayARolloutAsTheyStopAnUpgradeButAnOutageIsOnlyAnnounced(int count) throws IOException {
+        while (pods.size() < count) {
+            addPod(pods.isEmpty(), true);
+        }
         try (Connection node = Connection.open(Address.local(port), ACCESS)) {
             node.call("CONFIG", "SET", "undo-flush-seconds", 300);
             node.call("SET", "key", "value");
@@ -160,6 +164,13 @@ class RolloutTest {
         }
         assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
         assertThat(printed).anyMatch(line -> line.startsWith("Warning: no replica can take over"));
+    }
+
+    @Test
+    void aSinglePodNeedsNoCluster() throws IOException {
+        addPod(true, true);
+        cluster.node(0).stop();
+        assertThat(rollOut(ACCESS, 0)).containsExactly("db-0");
     }
 
     @Test
