@@ -45,6 +45,7 @@ final class UpstreamSlots implements AutoCloseable {
     /** The line before the bytes of a string. */
     private static final String STRING = "\\$\\d{1,10}";
     private static final byte[] DUMP = bytes("DUMP");
+    private static final String ANY_KEY = "granary:probe:attributes";
     private static final SlotTags TAGS = new SlotTags();
 
     private final ByteConnection connection;
@@ -53,8 +54,8 @@ final class UpstreamSlots implements AutoCloseable {
     private final Deque<Name> unread = new ArrayDeque<>();
     private final byte[] lifetime;
     private final boolean hasExpiryTimes;
-    /** Whether the upstream is known to support BLESS and LIMIT. */
-    private final boolean hasNotes;
+    private final boolean readsBlessing;
+    private final boolean readsLimit;
     private final List<Integer> databases;
     /** The time of the upstream in the last reply. */
     private long nowMs;
@@ -73,7 +74,7 @@ final class UpstreamSlots implements AutoCloseable {
      *
      * @param payload as DUMP returns it; valid until the next value is read
      * @param expiryMs since 1970, or -1
-     * @param blessed whether the key is protected from eviction. Only a standby asks for this, and for the limit
+     * @param blessed whether the key is protected from eviction.
      */
     record Value(int database, byte[] key, MemorySegment payload, long expiryMs, boolean blessed, @Nullable CollectionLimit limit) {}
 
@@ -91,7 +92,7 @@ final class UpstreamSlots implements AutoCloseable {
         }
     }
 
-    /** A slot does not fit into one transaction. */
+    /** One transaction cannot read a whole slot, so it needs a snapshot. */
     static final class TooLarge extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -120,7 +121,6 @@ final class UpstreamSlots implements AutoCloseable {
         this.connection = connection;
         connection.limitFrames((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT), DEPTH_MAX);
         payload = new NativeBytes();
-        hasNotes = plan.isOfPair();
         try {
             Login login = plan.login();
             if (!login.isEmpty()) {
@@ -133,10 +133,29 @@ final class UpstreamSlots implements AutoCloseable {
             lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
             connection.sendEncoded(RequestEncoder.encode("INFO", "keyspace"));
             databases = databases(next());
+            LeftOut leftOut = new LeftOut(plan.leaveOut());
+            readsBlessing = plan.isOfPair() || (!leftOut.hasType("bless") && knows("BLESS", "GET", ANY_KEY));
+            readsLimit = plan.isOfPair() || (!leftOut.hasType("limit") && knows("GETLIMIT", ANY_KEY));
         } catch (IOException failure) {
             close();
             throw failure;
         }
+    }
+
+    /**
+     * Whether the upstream has a command that reads an attribute. It rejects an unknown command before it checks the user or the key.
+     *
+     * @throws TooLarge if the user may not run the command. A snapshot has the attributes, whatever the user may read
+     */
+    private boolean knows(String... request) throws IOException {
+        connection.sendEncoded(RequestEncoder.encode(request));
+        if (!(next() instanceof Frame.ErrorFrame error)) {
+            return true;
+        }
+        if (error.code().equals("NOPERM")) {
+            throw new TooLarge("a slot has moved, and the user may not read its attributes with " + request[0]);
+        }
+        return !error.message().startsWith("ERR unknown");
     }
 
     private static byte[] bytes(String text) {
@@ -256,8 +275,10 @@ final class UpstreamSlots implements AutoCloseable {
             for (byte[] key : names.keys()) {
                 select(names.database(), out);
                 out.writeBytes(RequestEncoder.encode(lifetime, key));
-                if (hasNotes) {
+                if (readsBlessing) {
                     out.writeBytes(RequestEncoder.encode(bytes("BLESS"), bytes("GET"), key));
+                }
+                if (readsLimit) {
                     out.writeBytes(RequestEncoder.encode(bytes("GETLIMIT"), key));
                 }
                 out.writeBytes(RequestEncoder.encode(DUMP, key));
@@ -277,7 +298,7 @@ final class UpstreamSlots implements AutoCloseable {
         }
         int selects = databases.size() > 1 ? 1 : 0;
         int queued = 3 + query.sections().size() + query.names.size() * (selects + 1)
-                + query.keys() * (selects + (hasNotes ? 4 : 2));
+                + query.keys() * (selects + 2 + (readsBlessing ? 1 : 0) + (readsLimit ? 1 : 0));
         for (int i = 0; i < queued; i++) {
             Frame reply = next();
             if (reply.isError()) {
@@ -317,8 +338,8 @@ final class UpstreamSlots implements AutoCloseable {
         for (Name name = unread.poll(); name != null; name = unread.poll()) {
             requireSelected();
             long lifetimeMs = Long.parseLong(require(next()).text());
-            boolean blessed = hasNotes && !note().isEmpty();
-            List<Frame> limit = hasNotes ? note() : List.of();
+            boolean blessed = readsBlessing && !note().isEmpty();
+            List<Frame> limit = readsLimit ? note() : List.of();
             String line = connection.line();
             if (line.matches(STRING)) {
                 connection.readString(Long.parseLong(line.substring(1)), payload);
