@@ -61,6 +61,11 @@ public record FollowState(String source, String phase, List<Link> links, JsonNod
         return !phase.equals("none") && !phase.equals("ended");
     }
 
+    /** Whether the cluster has followed this server and its libraries of functions, until an operator stopped that. */
+    public boolean hasLibrariesOf(Address server) {
+        return document.path("librariesFrom").asText("").equals(server.host() + ":" + server.port());
+    }
+
     /** Whether the cluster does not have all keys yet. */
     public boolean isCopying() {
         return phase.equals("copying");

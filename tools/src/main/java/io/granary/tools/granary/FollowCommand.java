@@ -146,21 +146,21 @@ final class FollowCommand implements Callable<Integer> {
     private Follower.@Nullable Order check(Follower.Order given, Access access, Survey survey, Map<String, Object> facts)
             throws IOException {
         Address old = given.source();
-        try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.access())) {
+        try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.access());
+                Follower follower = new Follower(survey, options.access())) {
             Connection target = nodes.connection(new TargetDatabase(standaloneServer - 1, 0));
             UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
             check.requireDatabases();
             check.advice().forEach(options.screen()::warn);
             Follower.Order order = new Follower.Order(old, given.tls(), given.user(), given.password(), standaloneServer,
-                    new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut).require(options.screen()::warn));
+                    new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut)
+                            .require(hasLibrariesOf(old, follower), options.screen()::warn));
             List<Lack> lacks = check.lacks();
             List<String> modules = check.unknownModules();
             facts.put("lacks", lacks.stream().map(FollowCommand::facts).toList());
             facts.put("unknownModules", modules);
-            try (Follower follower = new Follower(survey, options.access())) {
-                tell(follower.check(order, upstream.addresses(), options.patientAccess()), facts);
-            }
+            tell(follower.check(order, upstream.addresses(), options.patientAccess()), facts);
             if (standaloneServer > 0) {
                 ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);
             }
@@ -176,6 +176,15 @@ final class FollowCommand implements Callable<Integer> {
         }
     }
 
+    private static boolean hasLibrariesOf(Address old, Follower follower) throws IOException {
+        try {
+            return follower.state().hasLibrariesOf(old);
+        } catch (ErrorReply _) {
+            // the start reports the refusal, which must not be blamed on the old server
+            return false;
+        }
+    }
+
     private static Map<String, Object> facts(Lack lack) {
         return ImmutableMap.of("kind", lack.kind().text(), "name", lack.name(), "uses", lack.uses(), "blocks", lack.blocks());
     }
@@ -186,7 +195,7 @@ final class FollowCommand implements Callable<Integer> {
         screen.say("  that they accept replicas, and that the cluster has their databases");
         screen.say("  the version, the modules, the commands that clients have called, and the types of "
                 + Table.counted(examinedKeys, "random key", "random keys"));
-        screen.say("  the compaction rules and the settings of modules");
+        screen.say("  the compaction rules and the settings of modules, and the libraries of functions");
         screen.say("  the users and cached scripts, which are not copied");
         screen.say("  whether a take-over can make them refuse writes");
         screen.say("  " + sizes(estimate));
@@ -290,7 +299,7 @@ final class FollowCommand implements Callable<Integer> {
                     MemoryEstimate.require(upstream, survey, standaloneServer, memory);
                 }
             }
-            copyIndexes(order.source(), access, survey);
+            copyDefinitions(order, access, survey);
             follower.start(order, options.patientAccess());
             FollowState state = new CopyProgress(follower, screen, node).await();
             screen.say(screen.good("The cluster follows " + order.source()) + ": " + Table.counted(state.keys(), "key", "keys")
@@ -302,12 +311,17 @@ final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    private void copyIndexes(Address old, Access access, Survey survey) throws IOException {
-        try (Upstream upstream = Upstream.open(old, access); TargetNodes nodes = new TargetNodes(survey, options.patientAccess())) {
-            List<String> indexes = new UpstreamSideState(upstream, nodes, standaloneServer - 1, leaveOut)
-                    .copyIndexes(searchNames.stream().map(Latin1::ofUtf8).toList(), options.screen()::warn);
+    private void copyDefinitions(Follower.Order order, Access access, Survey survey) throws IOException {
+        try (Upstream upstream = Upstream.open(order.source(), access);
+                TargetNodes nodes = new TargetNodes(survey, options.patientAccess())) {
+            UpstreamSideState state = new UpstreamSideState(upstream, nodes, standaloneServer - 1, order.leaveOut());
+            List<String> indexes = state.copyIndexes(searchNames.stream().map(Latin1::ofUtf8).toList(), options.screen()::warn);
             if (!indexes.isEmpty()) {
                 options.screen().say("search indexes copied: " + String.join(" ", indexes));
+            }
+            List<String> libraries = state.copyLibraries(options.screen()::warn);
+            if (!libraries.isEmpty()) {
+                options.screen().say("libraries of functions copied: " + String.join(" ", libraries));
             }
         }
     }

@@ -9,13 +9,12 @@ import io.granary.tools.cluster.DataSample;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;
-import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.MemoryLimit;
-import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.UncopiedState;
 import io.granary.tools.loader.AttributeReader;
+import io.granary.tools.loader.FunctionCopy;
 import io.granary.tools.loader.IndexCopy;
 import io.granary.tools.loader.NoDatabaseException;
 import io.granary.tools.loader.Refusals;
@@ -40,7 +39,6 @@ public final class Importing implements AutoCloseable {
 
     private final Source source;
     private final TargetNodes target;
-    private final Access access;
     private final Style style;
     private final MemoryCheck memory;
     private final Refusals refusals = new Refusals();
@@ -63,7 +61,6 @@ public final class Importing implements AutoCloseable {
     public Importing(Address server, Access sourceAccess, Survey survey, Access access, Style style, MemoryCheck memory)
             throws IOException {
         this.memory = memory;
-        this.access = access;
         this.style = style;
         source = new Source(server, sourceAccess, style.copy);
         target = new TargetNodes(survey, access);
@@ -126,12 +123,14 @@ public final class Importing implements AutoCloseable {
      * @return the names of the libraries
      */
     public List<String> copyFunctions(Consumer<String> warning) throws IOException {
-        try (Links cluster = new Links(access)) {
-            FunctionCopy functions = new FunctionCopy(source.connection(), cluster, style.replace);
-            functions.run(target.survey().primaries().stream().map(NodeReport::address).toList(),
-                    () -> new SideStateCheck(target, style.leftOut), warning);
-            return functions.copied();
-        }
+        FunctionCopy functions = new FunctionCopy(target, style.replace);
+        SideStateCheck conflicts = new SideStateCheck(target, style.leftOut);
+        functions.check(source.connection(), info(), conflicts);
+        conflicts.require(warning);
+        SideStateCheck loads = new SideStateCheck(target, style.leftOut);
+        List<String> copied = functions.copy(loads);
+        loads.require(warning);
+        return copied;
     }
 
     /**

@@ -84,6 +84,11 @@ public final class SideStateCheck {
         }
     }
 
+    /** Whether some state of a kind cannot move. */
+    public boolean hasFound(SideState state) {
+        return findings.containsKey(state);
+    }
+
     /** Notes something that cannot be checked. */
     public void warn(String text) {
         warnings.add(text);

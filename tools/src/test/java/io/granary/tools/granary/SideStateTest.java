@@ -1,12 +1,15 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.TestNode;
+import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -148,6 +151,108 @@ class SideStateTest extends EmbeddedStories {
         assertThat(Run.expecting(1, "restore", any, file).err()).contains("--leave-out functions");
         assertThat(node.ask("DBSIZE").text()).isEqualTo("0");
         assertThat(Run.expecting(0, "restore", any, file, "--leave-out", "functions").err()).contains("left out: ", "already exists");
+    }
+
+    private static void load(Connection receiver, String library, String function, int result) {
+        String code = "#!lua name=%s\nredis.register_function{function_name='%s', callback=function() return %d end, flags={'no-writes'}}"
+                .formatted(library, function, result);
+        assertThat(receiver.ask("FUNCTION", "LOAD", "REPLACE", code).text()).isEqualTo(library);
+    }
+
+    private String result(String function) {
+        return node.ask("FCALL_RO", function, "0").text();
+    }
+
+    private void awaitEarlierWrites() {
+        String count = old.ask("INCR", "marks").text();
+        await().untilAsserted(() -> assertThat(node.ask("GET", "marks")).isEqualTo(Frame.Bulk.of(count)));
+    }
+
+    @Test
+    void followNeverOverwritesALibraryOfTheCluster() throws IOException {
+        use(EmbeddedCluster.start(1));
+        load(old, "both", "one", 1);
+        load(old, "further", "two", 2);
+        load(node, "both", "one", 3);
+        send(old, "SET a 1");
+
+        assertThat(Run.expecting(1, "follow", from, any).err()).contains("with the name both", "--leave-out functions");
+        Run.expecting(0, "follow", from, any, "--leave-out", "functions", "--dry-run");
+        assertThat(node.ask("DBSIZE").text()).isEqualTo("0");
+        assertThat(result("two")).contains("Function not found");
+
+        assertThat(Run.expecting(0, "follow", from, any, "--leave-out", "functions").err()).contains("left out: ", "later changes");
+        load(old, "both", "one", 4);
+        awaitEarlierWrites();
+        assertThat(List.of(result("one"), result("two"))).containsExactly("3", "2");
+
+        Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        assertThat(Run.expecting(1, "follow", from, any).err()).contains("with the name both");
+    }
+
+    @Test
+    void aRepeatedFollowUpdatesTheLibrariesOfItsSource() throws IOException {
+        use(EmbeddedCluster.start(1));
+        load(old, "both", "one", 1);
+        load(node, "both", "one", 1);
+        Run.expecting(0, "follow", from, any);
+        Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        load(old, "both", "one", 2);
+
+        assertThat(Run.expecting(0, "follow", from, any).err()).contains("replaces the library of functions both");
+        assertThat(result("one")).isEqualTo("2");
+    }
+
+    @Test
+    void followKeepsUpWithLibrariesThatNeedNotBeLeftOut() throws IOException {
+        use(EmbeddedCluster.start(1));
+        Run.expecting(0, "follow", from, any, "--leave-out", "functions");
+
+        load(old, "later", "one", 1);
+        awaitEarlierWrites();
+        assertThat(result("one")).isEqualTo("1");
+    }
+
+    @Test
+    void aFunctionNameInAnotherLibraryIsAConflict() throws IOException {
+        use(EmbeddedCluster.start(1));
+        load(old, "theirs", "one", 1);
+        load(node, "ours", "one", 2);
+
+        assertThat(Run.expecting(1, "follow", from, any).err()).contains("has the function one in the library ours");
+    }
+
+    @Test
+    void followNeedsToListLibrariesOnlyIfTheClusterHasSome() throws IOException {
+        use(EmbeddedCluster.start(1));
+        send(old, "ACL SETUSER default -function|list", "ACL SETUSER narrow on >secret +@all ~granary:probe:*");
+        String narrow = "redis://narrow:secret@" + from;
+        Run.expecting(0, "follow", from, any, "--dry-run");
+
+        load(node, "ours", "one", 2);
+
+        assertThat(Run.expecting(1, "follow", from, any).err()).contains("NOPERM", "--leave-out functions");
+        assertThat(Run.expecting(1, "follow", narrow, any).err()).contains("hides libraries", "--leave-out functions");
+    }
+
+    @Test
+    void importStopsIfTheSourceHidesItsLibraries() throws IOException {
+        use(EmbeddedCluster.start(1));
+        send(old, "SET a 1", "ACL SETUSER default -function|list");
+
+        assertThat(Run.expecting(1, "import", any, "--from", from).err()).contains("NOPERM", "--leave-out functions");
+        assertThat(List.of(old.ask("DBSIZE").text(), node.ask("DBSIZE").text())).containsExactly("1", "0");
+
+        assertThat(Run.expecting(0, "import", any, "--from", from, "--leave-out", "functions").err()).contains("left out: ");
+        assertThat(node.ask("DBSIZE").text()).isEqualTo("1");
+    }
+
+    @Test
+    void aSourceWithoutTheCommandHasNoLibraries() throws IOException {
+        use(EmbeddedCluster.start(1));
+        try (TestNode plain = TestNode.start("--rename-command", "FUNCTION", "")) {
+            assertThat(Run.expecting(0, "import", any, "--from", "127.0.0.1:" + plain.port()).err()).doesNotContain("functions");
+        }
     }
 
     /** Each connection that writes keys begins with CLIENT NO-KEY-EVICTION. */

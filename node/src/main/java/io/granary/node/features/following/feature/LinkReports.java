@@ -6,6 +6,7 @@ import io.granary.node.features.following.FollowCommands;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.DeferredReplies;
 import io.granary.node.features.following.link.Json;
+import io.granary.node.features.following.link.LeftOut;
 import io.granary.node.features.following.link.Link;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.LinkStatus;
@@ -92,7 +93,10 @@ final class LinkReports {
 
     private String status(@Nullable FollowPlan latest) {
         if (latest == null || latest.phase() == FollowPlan.Phase.STOPPED) {
-            return new Json().put("phase", "none").toString();
+            // stopping deletes no library, so the next follow of this source must not mistake them for those of the cluster
+            String librariesFrom = latest == null || latest.isOfPair() || new LeftOut(latest.leaveOut()).hasFunctions() ? null
+                    : latest.host() + ":" + latest.port();
+            return new Json().put("phase", "none").put("librariesFrom", librariesFrom).toString();
         }
         List<LinkStatus> links = runner.links().stream().map(Link::status).toList();
         // the link with the least progress; without links, no node is connected to the upstream

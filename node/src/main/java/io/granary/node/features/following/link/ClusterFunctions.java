@@ -18,9 +18,11 @@ final class ClusterFunctions {
     private static final byte[] REPLACE = bytes("REPLACE");
 
     private final LinkServices services;
+    private final boolean isLeftOut;
 
-    ClusterFunctions(LinkServices services) {
+    ClusterFunctions(LinkServices services, LeftOut leftOut) {
         this.services = services;
+        isLeftOut = leftOut.hasFunctions();
     }
 
     /** Loads a library from the snapshot. */
@@ -43,6 +45,9 @@ final class ClusterFunctions {
     }
 
     private void send(byte[] request) throws IOException {
+        if (isLeftOut) {
+            return;
+        }
         for (NodeView node : services.view().get().nodes()) {
             if (node.is(NodeFlag.PRIMARY) && !node.is(NodeFlag.FAIL)) {
                 try (NodeConnection connection = services.nodes().open(node)) {

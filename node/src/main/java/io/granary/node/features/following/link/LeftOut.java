@@ -14,7 +14,7 @@ import java.util.Locale;
  * the indexes ({@link ShardWrites}). The markers with which the upstream has followed another server are left out, too, because they would
  * overwrite those of this cluster. Delivery records belong to the clients of the upstream.
  */
-final class LeftOut {
+public final class LeftOut {
 
     private static final String TYPE = "type:";
     private static final String COMMAND = "command:";
@@ -23,7 +23,7 @@ final class LeftOut {
     private final List<String> types;
     private final List<String> commands;
 
-    LeftOut(List<String> entries) {
+    public LeftOut(List<String> entries) {
         types = names(entries, TYPE);
         commands = names(entries, COMMAND);
     }
@@ -42,6 +42,11 @@ final class LeftOut {
     /** Whether the values of a module's type are left out. */
     boolean hasType(String name) {
         return has(types, name.toLowerCase(Locale.ROOT));
+    }
+
+    /** Whether the cluster keeps its own libraries of functions, and gets no change of those of the upstream. */
+    public boolean hasFunctions() {
+        return types.contains("functions");
     }
 
     /** Whether a key is left out. */

@@ -246,8 +246,9 @@ public final class Link implements UpstreamReceiver.Listener, AutoCloseable {
             if (start == null) {
                 return;
             }
-            CopySteps steps = new CopySteps(copy, names, target, start, moved, new LeftOut(plan.leaveOut()),
-                    new ClusterFunctions(services), services, () -> owners(copy), wakeup, point -> confirmed(copy, point, stored));
+            LeftOut leftOut = new LeftOut(plan.leaveOut());
+            CopySteps steps = new CopySteps(copy, names, target, start, moved, leftOut, new ClusterFunctions(services, leftOut),
+                    services, () -> owners(copy), wakeup, point -> confirmed(copy, point, stored));
             update(copy, now -> now.sentBy(steps));
             steps.run();
         } catch (StepException refused) {
