@@ -13,7 +13,8 @@ import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -71,10 +72,22 @@ class ExpiredBucketsTest {
     @Tag("seeded")
     @Tag("system")
     void theAcceptedSamplesGiveTheAggregatesOfASeriesWithoutRetention(Aggregator aggregator) {
-        for (long seed : Seeds.of(1, 50)) {
-            Random random = new Random(seed);
+        play(aggregator, false, Seeds.of(1, 50));
+    }
+
+    @Test
+    @Tag("seeded")
+    @Tag("system")
+    void theAcceptedDeletionsGiveTheWeightedAveragesOfTheRemainingSamples() {
+        play(Aggregator.TWA, true, Seeds.of(20, 200));
+    }
+
+    private void play(Aggregator aggregator, boolean deletes, long[] seeds) {
+        for (long seed : seeds) {
+            // the first numbers of java.util.Random are equal for small seeds
+            RandomGenerator random = new SplittableRandom(seed);
             server.prepare("FLUSHALL");
-            create(server, "raw", random.nextBoolean() ? 30 : 150, aggregator.text());
+            create(server, "raw", random.nextBoolean() ? 150 : deletes ? 400 : 30, aggregator.text());
             create(server, "all", 0, aggregator.text());
             // long gaps leave buckets empty, and let the previous sample expire
             int gapMax = List.of(4, 40, 250).get(random.nextInt(3));
@@ -83,12 +96,13 @@ class ExpiredBucketsTest {
                 int timestamp = random.nextBoolean() || step == 0 ? latest + random.nextInt(gapMax)
                         : latest - (random.nextBoolean() ? 0 : random.nextInt(25));
                 // as in Redis, TWA does not interpolate to the end of a bucket that NaN closes
-                boolean mayBeNan = aggregator != Aggregator.TWA || (step > 0 && timestamp / 100 <= latest / 100);
-                String request = write(random, timestamp, mayBeNan);
+                boolean mayBeNan = aggregator != Aggregator.TWA || (!deletes && step > 0 && timestamp / 100 <= latest / 100);
+                boolean isDeletion = deletes && step > 20 && step < 290 && random.nextInt(5) == 0;
+                String request = isDeletion ? deletion(random, latest) : write(random, timestamp, mayBeNan);
                 Frame reply = server.ask(request.formatted("raw"));
                 if (!(reply instanceof Frame.Array(var items) ? items.getFirst() : reply).isError()) {
                     server.prepare(request.formatted("all"));
-                    latest = Math.max(latest, timestamp);
+                    latest = isDeletion ? latest : Math.max(latest, timestamp);
                 } else if (aggregator.counts() || aggregator == Aggregator.SUM || aggregator == Aggregator.LAST) {
                     assertThat(reply.toString()).as("seed %d", seed).doesNotContain(REFUSAL);
                 }
@@ -100,7 +114,12 @@ class ExpiredBucketsTest {
         }
     }
 
-    private static String write(Random random, int timestamp, boolean mayBeNan) {
+    private static String deletion(RandomGenerator random, int latest) {
+        int from = latest - random.nextInt(random.nextBoolean() ? 30 : 150);
+        return "TS.DEL %s " + from + " " + (from + random.nextInt(random.nextBoolean() ? 10 : 120));
+    }
+
+    private static String write(RandomGenerator random, int timestamp, boolean mayBeNan) {
         String value = mayBeNan && random.nextInt(5) == 0 ? "nan" : Integer.toString(random.nextInt(20));
         return switch (random.nextInt(6)) {
             case 0 -> "TS.INCRBY %s 2 TIMESTAMP " + timestamp;
@@ -141,6 +160,30 @@ class ExpiredBucketsTest {
         List.of("TS.MADD raw 100 0 raw 150 0 raw 350 0 raw 390 0", "TS.ADD raw 250 80").forEach(server::prepare);
         assertThat(aggregates("raw")).isEqualTo(Map.of("100", 10.0, "200", 60.0, "300", 1000.0 / 90));
         assertThatReplicaIsEqual();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_7_0", "V0_8_0"})
+    void aDeletionChangesTheWeightedAveragesOfBothNeighbors(FeatureLevel ofReplica) {
+        server.replicaLevel(ofReplica);
+        create(server, "raw", 0, "twa");
+        List.of("TS.MADD raw 100 0 raw 150 0 raw 250 80 raw 350 0 raw 390 0", "TS.DEL raw 250 250").forEach(server::prepare);
+        assertThat(aggregates("raw")).isEqualTo(Map.of("100", 0.0, "300", 0.0));
+        assertThatReplicaIsEqual();
+    }
+
+    @Test
+    void aDeletionOfAnOlderPrimaryKeepsTheNeighborsOfThatPrimary() {
+        create(replica, "raw", 0, "twa");
+        List.of("TS.MADD raw 100 0 raw 150 0 raw 250 80 raw 350 0", "TS.DEL raw 250 250").forEach(replica::prepare);
+        assertThat(aggregate(replica)).isEqualTo("10");
+    }
+
+    @Test
+    void theFirstSampleOfABucketIsNotDeletedIfTheWeightedAverageBeforeItHasExpiredSamples() {
+        fill(server, "twa");
+        server.prepare("TS.MADD raw 199 1 raw 203 1 raw 205 1");
+        assertThat(server.ask("TS.DEL raw 203 203").text()).contains("beyond the series retention");
     }
 
     @Test

@@ -37,7 +37,7 @@ final class Compactions {
     private final SeriesEditor source;
     private final Links links;
 
-    /** What replaces the recomputation of a bucket, by the key of the rule's destination. */
+    /** What replaces the recomputation of a bucket, or follows that of a deletion, by the key of the rule's destination. */
     private final Map<String, Consumer<SeriesEditor>> corrections = new HashMap<>();
 
     Compactions(SlotCall call, SeriesEditor source) {
@@ -257,12 +257,21 @@ final class Compactions {
             refuse();
             return;
         }
-        Sample after = own.isOpen() ? null : new SampleCursor(source, timestamp + 1, Long.MAX_VALUE, false).nextNumber();
-        StoredAggregate next = own.neighbor(after == null ? source.lastTimestamp() : after.timestamp());
+        StoredAggregate next = neighborAfter(own, timestamp);
         if (previous != null || next != null) {
-            List<Long> starts = Stream.of(previous, own, next).filter(Objects::nonNull).map(StoredAggregate::start).toList();
-            corrections.put(rule.destination(), changed -> starts.forEach(start -> refresh(rule, start, changed)));
+            refreshLater(rule, Stream.of(previous, own, next));
         }
+    }
+
+    /** The bucket whose line begins at the last number up to a timestamp, unless it is the bucket of this timestamp. */
+    private @Nullable StoredAggregate neighborAfter(StoredAggregate own, long timestamp) {
+        Sample after = own.isOpen() ? null : new SampleCursor(source, timestamp + 1, Long.MAX_VALUE, false).nextNumber();
+        return own.neighbor(after == null ? source.lastTimestamp() : after.timestamp());
+    }
+
+    private void refreshLater(Rule rule, Stream<@Nullable StoredAggregate> buckets) {
+        List<Long> starts = buckets.filter(Objects::nonNull).map(StoredAggregate::start).toList();
+        corrections.put(rule.destination(), changed -> starts.forEach(start -> refresh(rule, start, changed)));
     }
 
     private void refuse() {
@@ -315,8 +324,37 @@ final class Compactions {
             if (destination != null && recomputed && new StoredAggregate(rule, source, destination, previous).includesExpired()) {
                 return true;
             }
+            if (destination != null && rule.accumulator().aggregator() == Aggregator.TWA && lacksLineTo(from, rule, destination)) {
+                return true;
+            }
         }
         return false;
+    }
+
+    /** Whether the last number before a timestamp has expired, or the weighted average of its bucket cannot be recomputed. */
+    private boolean lacksLineTo(long timestamp, Rule rule, Series destination) {
+        Sample before = new SampleCursor(source, 0, timestamp - 1, true).nextNumber();
+        StoredAggregate aggregate = new StoredAggregate(rule, source, destination, before == null ? timestamp : before.timestamp());
+        return aggregate.includesExpired() || (before == null && aggregate.followsExpired());
+    }
+
+    /** Prepares {@link #deleted} before the source changes. Returns whether TWA has to recompute a bucket outside the range. */
+    boolean prepareDeletion(long from, long to) {
+        for (Rule rule : links.rules()) {
+            if (rule.accumulator().aggregator() == Aggregator.TWA && new SampleCursor(source, from, to, false).nextNumber() != null) {
+                withDestination(rule, destination -> {
+                    Sample before = new SampleCursor(source, 0, from - 1, true).nextNumber();
+                    StoredAggregate previous = before == null ? null
+                            : new StoredAggregate(rule, source, destination, from).neighbor(before.timestamp());
+                    StoredAggregate next = to >= source.lastTimestamp() ? null
+                            : neighborAfter(new StoredAggregate(rule, source, destination, to), to);
+                    if (previous != null || next != null) {
+                        refreshLater(rule, Stream.of(previous, next));
+                    }
+                });
+            }
+        }
+        return !corrections.isEmpty();
     }
 
     /** The source has lost the samples between two timestamps. */
@@ -336,6 +374,7 @@ final class Compactions {
             if (last >= open) {
                 reopen(rule, open, destination);
             }
+            corrections.getOrDefault(rule.destination(), _ -> { }).accept(destination);
             changed(call, destination, null);
         }));
     }

@@ -31,6 +31,8 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The commands that create time series and change their samples. */
 public final class SeriesWriteCommands {
@@ -106,6 +108,8 @@ public final class SeriesWriteCommands {
      * 0.7.0 have done.
      */
     private static final String CORRECTS = "_CORRECTS";
+
+    private static final Pattern REPLICATED_RANGE = Pattern.compile("(\\d{1,19}):(\\d{1,19})");
 
     /** A replica of version 0.7.0 cannot correct an aggregate, and gets the series and its destinations whole, up to this size. */
     private static final long WHOLE_BYTES_MAX = 1 << 18;
@@ -310,10 +314,7 @@ public final class SeriesWriteCommands {
         boolean appended = series.isNew(timestamp);
         Compactions rules = series.hasLinks() ? new Compactions(call, series) : null;
         boolean corrects = rules != null && !appended && mayCorrect(call) && rules.prepareUpdate(timestamp, value, policy);
-        boolean repeatsWhole = corrects && !call.allows(FeatureLevel.V0_8_0) && call.recording();
-        if (repeatsWhole && Compactions.wholeBytes(call.store(), series) > WHOLE_BYTES_MAX) {
-            call.require(FeatureLevel.V0_8_0);
-        }
+        boolean repeatsWhole = corrects && needsWhole(call, series);
         if (!series.put(timestamp, value, policy)) {
             throw DUPLICATE;
         }
@@ -328,6 +329,15 @@ public final class SeriesWriteCommands {
             return Effect.NONE;
         }
         return corrects ? Effect.CORRECTION : Effect.SAMPLE;
+    }
+
+    /** Whether a replica cannot repeat a correction. Throws if the series is too large to replicate it whole instead. */
+    private static boolean needsWhole(SlotCall call, SeriesEditor series) {
+        boolean whole = !call.allows(FeatureLevel.V0_8_0) && call.recording();
+        if (whole && Compactions.wholeBytes(call.store(), series) > WHOLE_BYTES_MAX) {
+            call.require(FeatureLevel.V0_8_0);
+        }
+        return whole;
     }
 
     private static boolean mayCorrect(SlotCall call) {
@@ -352,9 +362,20 @@ public final class SeriesWriteCommands {
         }
     }
 
+    /** The arity of TS.DEL is fixed, so a deletion with corrections is replicated as {@code TS.DEL key _CORRECTS from:to}. */
     private static void delete(SlotCall call) {
-        long from = RangeQuery.from(call.request(), 2);
-        long to = RangeQuery.to(call.request(), 3);
+        if (!call.settings().streamed() || !call.is(2, CORRECTS)) {
+            deleteRange(call, RangeQuery.from(call.request(), 2), RangeQuery.to(call.request(), 3), !call.settings().streamed());
+            return;
+        }
+        Matcher range = REPLICATED_RANGE.matcher(call.request().toText(3));
+        if (!range.matches() || Long.parseUnsignedLong(range.group(1)) < 0 || Long.parseUnsignedLong(range.group(2)) < 0) {
+            throw INVALID_TIMESTAMP;
+        }
+        deleteRange(call, Long.parseLong(range.group(1)), Long.parseLong(range.group(2)), true);
+    }
+
+    private static void deleteRange(SlotCall call, long from, long to, boolean mayCorrect) {
         SeriesEditor series = SeriesArguments.edit(call, 1);
         if (series.links().rules().stream().anyMatch(rule -> Buckets.first(rule.buckets().startOf(from)) < series.retainedFrom())) {
             throw BEYOND_RETENTION;
@@ -368,6 +389,8 @@ public final class SeriesWriteCommands {
             call.reply().integer(0);
             return;
         }
+        boolean corrects = mayCorrect && from <= to && rules.prepareDeletion(from, to);
+        boolean repeatsWhole = corrects && needsWhole(call, series);
         long formerLast = series.lastTimestamp();
         long deleted = series.delete(from, to);
         if (series.hasLinks() && from <= to) {
@@ -375,5 +398,11 @@ public final class SeriesWriteCommands {
         }
         call.changed(1, "ts.del");
         call.reply().integer(deleted);
+        if (repeatsWhole) {
+            call.repeatNothing();
+            Compactions.repeatWhole(call, series);
+        } else if (corrects && call.recording()) {
+            call.rewrite(4).arg("TS.DEL").arg(call.request(), 1).arg(CORRECTS).arg(from + ":" + to);
+        }
     }
 }
