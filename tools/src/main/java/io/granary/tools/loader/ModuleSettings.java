@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ModuleSettings {
 
     private static final String SERIES = "timeseries";
+    private static final String FILTERS = "bf";
     private static final String COMPACTIONS = "ts-compaction-policy";
 
     /** @param usual the default of Redis, which Granary applies too if it lacks the directive */
@@ -38,14 +39,14 @@ final class ModuleSettings {
             new Setting("ts-ignore-max-time-diff", SERIES, "0"),
             new Setting("ts-ignore-max-val-diff", SERIES, "0"),
             new Setting("search-default-dialect", "search", "1"),
-            new Setting("bf-error-rate", "bf", "0.01"),
-            new Setting("bf-initial-size", "bf", "100"),
-            new Setting("bf-expansion-factor", "bf", "2"),
-            new Setting("cf-initial-size", "bf", "1024"),
-            new Setting("cf-bucket-size", "bf", "2"),
-            new Setting("cf-max-iterations", "bf", "20"),
-            new Setting("cf-expansion-factor", "bf", "1"),
-            new Setting("cf-max-expansions", "bf", "32"));
+            new Setting("bf-error-rate", FILTERS, "0.01"),
+            new Setting("bf-initial-size", FILTERS, "100"),
+            new Setting("bf-expansion-factor", FILTERS, "2"),
+            new Setting("cf-initial-size", FILTERS, "1024"),
+            new Setting("cf-bucket-size", FILTERS, "2"),
+            new Setting("cf-max-iterations", FILTERS, "20"),
+            new Setting("cf-expansion-factor", FILTERS, "1"),
+            new Setting("cf-max-expansions", FILTERS, "32"));
 
     /** The replies of each node for {@link #SETTINGS}. */
     private final Map<Address, List<Frame>> ofNodes = new LinkedHashMap<>();
@@ -62,7 +63,8 @@ final class ModuleSettings {
     }
 
     /**
-     * Reports each setting that the source has changed and a node lacks.
+     * Reports each setting that the source has changed and a node lacks. Followed requests create filters with the defaults of the
+     * nodes, so these must always be equal then.
      *
      * @param hasSeries whether the source has time series. Then the cluster must also keep the defaults that the source has kept
      */
@@ -73,15 +75,24 @@ final class ModuleSettings {
             Setting setting = SETTINGS.get(i);
             String theirs = value(atSource.get(i));
             theirs = theirs == null ? option(setting, options.get(setting.module)) : theirs;
-            boolean inUse = hasSeries && setting.module.equals(SERIES);
+            boolean followsFilters = check.isCopiedByNodes() && setting.module.equals(FILTERS);
+            boolean inUse = followsFilters || (hasSeries && setting.module.equals(SERIES));
             if (theirs == null) {
                 if (inUse && setting.directive.equals(COMPACTIONS)) {
                     check.warn("the old server does not show the settings of its time series. Compare them with CONFIG GET ts-* here");
+                } else if (followsFilters && isChanged(i)) {
+                    check.warn("the old server does not show " + setting.directive + ", so new filters get the value of the cluster");
                 }
             } else if (inUse || !areEqual(theirs, setting.usual)) {
                 requireValue(i, theirs, check);
             }
         }
+    }
+
+    /** Whether a node has another value than the usual one. */
+    private boolean isChanged(int index) {
+        return ofNodes.values().stream().map(replies -> value(replies.get(index)))
+                .anyMatch(shown -> shown != null && !areEqual(shown, SETTINGS.get(index).usual));
     }
 
     /** Names the first node that has another value. */

@@ -86,12 +86,14 @@ class FollowCheckTest {
     /** As Redis always does, a server with the usual defaults replicates only the request that creates a filter. */
     @Test
     @Tag("system")
-    void aFilterThatAFollowedRequestCreatesHasTheDefaultsOfTheCluster() throws IOException {
+    void otherDefaultsForFiltersInTheClusterApplyOnlyWithTheOperatorsConsent() throws IOException {
         setFilterCapacity(500);
         try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection old = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);
                 Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
-            Run.expecting(0, "follow", server.node(0).address(), any);
+            assertThat(Run.expecting(1, "follow", server.node(0).address(), any, "--dry-run").err())
+                    .contains("bf-initial-size is '100' at the old server, and '500' at");
+            Run.expecting(0, "follow", server.node(0).address(), any, "--leave-out", "settings");
             // the slot of this key belongs to the first node
             old.call("BF.ADD", "b", "item");
             await().until(() -> node.call("EXISTS", "b").text().equals("1"));
