@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.FilterSettings;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
@@ -55,6 +56,23 @@ class FilterSettingsTest {
         server.effects().stream().filter(words -> !words.getFirst().matches("MULTI|EXEC"))
                 .forEach(words -> other.prepare(words.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList()));
         assertThat(other.digests(0)).isEqualTo(server.digests(0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CF.INSERT k CAPACITY 2 ITEMS a", "CF.INSERTNX k CAPACITY 3 ITEMS a"})
+    void aCapacityThatWouldEndTheStreamOfAnOlderReplicaIsRefused(String request) {
+        server.replicaLevel(FeatureLevel.V0_7_0);
+        assertThat(server.ask(request).toString()).contains("feature level");
+        server.prepare("CF.INSERT k CAPACITY 4 ITEMS b");
+        assertThat(server.ask(request).toString()).contains("feature level");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"BF.MADD k", "CF.INSERT k ITEMS"})
+    void aFollowedItemIsNotDroppedBecauseOfTheDefaultsOfThisNode(String request) {
+        FilterSettings tiny = new FilterSettings(new FilterSettings.Bloom(0.001, 1, 0), new FilterSettings.Cuckoo(2, 1, 1, 0, 1));
+        server.settings(CallSettings.DEFAULT.with(ExpiredKeys.SEEN).with(tiny));
+        assertThat(server.ask(request + " a b c d e").toString()).contains("the filter is full here");
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.FilterSettings;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
@@ -134,6 +135,11 @@ public final class BloomCommands {
         return replies;
     }
 
+    /** Whether these defaults may have made a filter smaller than that of a followed server. Other streams have the usual defaults. */
+    private static boolean limitsFilters(FilterSettings.Bloom defaults) {
+        return defaults.expansion() == 0 || defaults.capacity() != FilterSettings.DEFAULT.bloom().capacity();
+    }
+
     /** @param growing whether items may still be added; after a failure they may not, so that replicas can repeat the changes */
     private static Outcome add(SlotCall call, BloomValue value, ItemHash item, int argument, boolean growing) {
         read(call, value, item, argument);
@@ -164,11 +170,13 @@ public final class BloomCommands {
             case ADDED -> call.reply().bool(true);
             case KNOWN -> call.reply().bool(false);
             case FULL -> {
-                // Redis also replicates requests that have added nothing. An error would end the replication.
-                if (call.settings().streamed()) {
-                    call.reply().bool(false);
-                } else {
+                if (!call.settings().streamed()) {
                     call.reply().error("ERR non scaling filter is full");
+                } else if (limitsFilters(call.settings().filters().bloom())) {
+                    call.reply().error(FilterSettings.FULL_HERE);
+                } else {
+                    // Redis also replicates requests that have added nothing. An error would end the replication.
+                    call.reply().bool(false);
                 }
             }
             case FAILED -> call.reply().error("ERR problem inserting into filter");

@@ -36,6 +36,9 @@ final class FilterOptions {
     private boolean fixed;
     private boolean creating = true;
     private int items;
+    private boolean givesError;
+    private boolean givesCapacity;
+    private boolean givesExpansion;
 
     private FilterOptions(SlotCall call) {
         FilterSettings.Bloom defaults = call.settings().filters().bloom();
@@ -64,6 +67,7 @@ final class FilterOptions {
 
     /** Creates the filters. The key does not exist. */
     BloomValue create(SlotCall call) {
+        requireAgreedDefaults(call.settings().filters());
         ChainHeader header = BloomValue.newHeader(call);
         int options = ChainHeader.EXACT | ChainHeader.LONG_HASHES | (fixed ? ChainHeader.FIXED : 0);
         header.begin(0, 0, options, (int) expansion);
@@ -75,6 +79,18 @@ final class FilterOptions {
         return created;
     }
 
+    private void requireAgreedDefaults(FilterSettings defaults) {
+        if (!givesError) {
+            defaults.requireAgreed("bf-error-rate", settings -> settings.bloom().error());
+        }
+        if (!givesCapacity) {
+            defaults.requireAgreed("bf-initial-size", settings -> settings.bloom().capacity());
+        }
+        if (!givesExpansion) {
+            defaults.requireAgreed("bf-expansion-factor", settings -> settings.bloom().expansion());
+        }
+    }
+
     private static boolean isRate(double value) {
         return value > 0 && value < 1;
     }
@@ -84,6 +100,8 @@ final class FilterOptions {
     static FilterOptions ofReserve(SlotCall call) {
         Request request = call.request();
         FilterOptions options = new FilterOptions(call);
+        options.givesError = true;
+        options.givesCapacity = true;
         options.error = Arguments.decimal(request, 2, BAD_ERROR);
         if (!isRate(options.error)) {
             throw ERROR_OUT_OF_RANGE;
@@ -105,6 +123,7 @@ final class FilterOptions {
         if (argument == call.argc()) {
             throw Errors.err("no expansion");
         }
+        givesExpansion = true;
         expansion = Arguments.integer(call.request(), argument, BAD_EXPANSION);
         if (expansion != 0 && fixed) {
             throw new CommandException("Nonscaling filters cannot expand");
@@ -156,6 +175,7 @@ final class FilterOptions {
     private void readNumber(SlotCall call, int word) {
         Request request = call.request();
         if (SketchCommands.letter(call, word, 0) == 'c') {
+            givesCapacity = true;
             capacity = Arguments.integer(request, word + 1, BAD_CAPACITY_OF_INSERT);
             if (capacity < 1 || capacity > CAPACITY_MAX) {
                 throw BAD_CAPACITY_OF_INSERT;
@@ -165,8 +185,10 @@ final class FilterOptions {
             if (!isRate(rate)) {
                 throw BAD_ERROR_OF_INSERT;
             }
+            givesError = true;
             error = Math.min(ERROR_MAX, rate);
         } else {
+            givesExpansion = true;
             expansion = Arguments.integer(request, word + 1, BAD_EXPANSION_OF_INSERT);
             if (expansion < 0 || expansion > EXPANSION_MAX) {
                 throw BAD_EXPANSION_OF_INSERT;

@@ -27,6 +27,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that create Cuckoo filters, and add, delete and look for items. */
@@ -97,6 +98,12 @@ public final class CuckooCommands {
     private static final CommandException BAD_CAPACITY = new CommandException("Bad capacity");
     private static final CommandException NO_MEMORY = new CommandException("ERR Insufficient memory to create filter");
 
+    /** A replica of version 0.7.0 ends its stream at a smaller capacity in CF.INSERT. */
+    private static final long CAPACITY_MIN_OF_0_7 = 4;
+
+    /** The capacity of a request that gives none. */
+    private static final long BY_DEFAULT = -1;
+
     private CuckooCommands() {}
 
     // -- new filters
@@ -113,6 +120,7 @@ public final class CuckooCommands {
         int moves = option(call, "MAXITERATIONS", defaults(call).moves(), 1, FilterSettings.MOVES_MAX);
         int bucketSize = option(call, "BUCKETSIZE", defaults(call).bucketSize(), 1, FilterSettings.BUCKET_SIZE_MAX);
         int expansion = option(call, "EXPANSION", defaults(call).expansion(), 0, FilterSettings.EXPANSION_MAX);
+        requireAgreedDefaults(call, word -> SketchCommands.find(call, 3, word) == 0);
         if (capacity < 2L * bucketSize || capacity > CAPACITY_MAX) {
             throw new CommandException("Capacity must be in the range [2 * BUCKETSIZE, " + CAPACITY_MAX + "]");
         }
@@ -121,6 +129,19 @@ public final class CuckooCommands {
         }
         create(call, capacity, bucketSize, moves, expansion);
         ChunkedKind.reserved(call);
+    }
+
+    private static void requireAgreedDefaults(SlotCall call, Predicate<String> lacksOption) {
+        FilterSettings defaults = call.settings().filters();
+        if (lacksOption.test("BUCKETSIZE")) {
+            defaults.requireAgreed("cf-bucket-size", settings -> settings.cuckoo().bucketSize());
+        }
+        if (lacksOption.test("MAXITERATIONS")) {
+            defaults.requireAgreed("cf-max-iterations", settings -> settings.cuckoo().moves());
+        }
+        if (lacksOption.test("EXPANSION")) {
+            defaults.requireAgreed("cf-expansion-factor", settings -> settings.cuckoo().expansion());
+        }
     }
 
     private static int option(SlotCall call, String word, int byDefault, int min, int max) {
@@ -156,8 +177,12 @@ public final class CuckooCommands {
     private static CuckooFilter filterToFill(SlotCall call, long capacity) {
         long record = call.lookupWrite(1);
         FilterSettings.Cuckoo defaults = defaults(call);
-        if (record == SlotStore.NONE && capacity > 0) {
-            long atLeastTwoBuckets = Math.max(capacity, 2L * defaults.bucketSize());
+        if (record == SlotStore.NONE && capacity != 0) {
+            requireAgreedDefaults(call, _ -> true);
+            if (capacity == BY_DEFAULT) {
+                call.settings().filters().requireAgreed("cf-initial-size", settings -> settings.cuckoo().capacity());
+            }
+            long atLeastTwoBuckets = Math.max(capacity == BY_DEFAULT ? defaults.capacity() : capacity, 2L * defaults.bucketSize());
             return new CuckooFilter(call, create(call, atLeastTwoBuckets, defaults.bucketSize(), defaults.moves(), defaults.expansion()));
         }
         CuckooFilter filter = new CuckooFilter(call, record);
@@ -174,7 +199,7 @@ public final class CuckooCommands {
     }
 
     private static void add(SlotCall call, boolean onlyNew) {
-        Outcome outcome = add(filterToFill(call, defaults(call).capacity()), 2, onlyNew);
+        Outcome outcome = add(filterToFill(call, BY_DEFAULT), 2, onlyNew);
         switch (outcome) {
             case ADDED -> call.changed(1, null);
             case KNOWN -> { }
@@ -186,7 +211,7 @@ public final class CuckooCommands {
 
     /** As in Redis, only the first letter of an option counts. */
     private static void insert(SlotCall call, boolean onlyNew) {
-        long capacity = defaults(call).capacity();
+        long capacity = BY_DEFAULT;
         boolean creating = true;
         int word = 2;
         for (; word < call.argc() && SketchCommands.letter(call, word, 0) != 'i'; word++) {
@@ -208,6 +233,9 @@ public final class CuckooCommands {
         if (capacity < 2L * (call.settings().streamed() ? 1 : defaults(call).bucketSize()) || capacity > CAPACITY_MAX) {
             throw new CommandException("Capacity must be in the range [cf-bucket-size * 2, " + CAPACITY_MAX + "]");
         }
+        if (capacity < CAPACITY_MIN_OF_0_7) {
+            call.require(FeatureLevel.V0_8_0);
+        }
         return capacity;
     }
 
@@ -215,6 +243,8 @@ public final class CuckooCommands {
     private static void insert(SlotCall call, CuckooFilter filter, int first, boolean onlyNew) {
         call.reply().array((long) call.argc() - first);
         int failed = 0;
+        // only the requests of a followed server are streamed with other defaults
+        boolean reportsFull = call.settings().streamed() && !defaults(call).equals(FilterSettings.DEFAULT.cuckoo());
         for (int i = first; i < call.argc(); i++) {
             Outcome outcome = failed > 0 ? Outcome.NO_MEMORY : add(filter, i, onlyNew);
             if (outcome == Outcome.ADDED) {
@@ -222,7 +252,9 @@ public final class CuckooCommands {
             } else if (outcome == Outcome.NO_MEMORY && failed == 0) {
                 failed = i;
             }
-            if (call.reply().resp3() && !onlyNew) {
+            if (outcome == Outcome.FULL && reportsFull) {
+                call.reply().error(FilterSettings.FULL_HERE);
+            } else if (call.reply().resp3() && !onlyNew) {
                 call.reply().bool(outcome == Outcome.ADDED);
             } else {
                 call.reply().integer(outcome == Outcome.ADDED ? 1 : outcome == Outcome.KNOWN ? 0 : -1);

@@ -2,7 +2,6 @@ package io.granary.modules.sketch;
 
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
-import io.granary.slots.command.FilterSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -60,7 +59,7 @@ public final class ChunkedKind extends SketchKind {
     }
 
     private static boolean repeatsNew(SlotCall call) {
-        return call.recording() && !call.settings().filters().equals(FilterSettings.DEFAULT);
+        return call.recording() && !call.settings().filters().areUsual();
     }
 
     @Override

@@ -232,6 +232,9 @@ final class AofLoader implements StreamFollower, LoadProgress {
                 if (commands.ofLog() != ofLog || !Objects.equals(commands.historyId(), historyId)) {
                     client.flush();
                 }
+                if (!begun) {
+                    client.readsRedis(commands.historyId() == null && !isContinued(part));
+                }
                 follow(part, commands, !begun);
                 begun = true;
                 ofLog = commands.ofLog();
@@ -248,6 +251,27 @@ final class AofLoader implements StreamFollower, LoadProgress {
                 cut(part, commands, last);
             }
         }
+    }
+
+    /**
+     * Whether Granary has written a file after this one. It has then loaded this file with the usual defaults for filters, and a later
+     * change of the directives must not affect it.
+     */
+    private boolean isContinued(Part part) throws IOException {
+        List<Part> parts = folder.manifest().loaded();
+        for (Part later : parts.subList(parts.indexOf(part) + 1, parts.size())) {
+            try (ReadableByteChannel source = disk.open(folder.file(later));
+                    IncrementReader reader = new IncrementReader(source, client.spills())) {
+                reader.next();
+                if (reader.historyId() != null) {
+                    return true;
+                }
+            } catch (AofException _) {
+                // the load reports this when it reaches the file
+                return false;
+            }
+        }
+        return false;
     }
 
     /** Continues the history that the file names. The first command of the file must follow the end of the previous file. */

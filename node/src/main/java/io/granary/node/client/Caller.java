@@ -24,6 +24,9 @@ public interface Caller {
      */
     boolean trusted();
 
+    /** Whether Redis has written the requests of a trusted caller. */
+    boolean isRedis();
+
     Transaction transaction();
 
     /** Notes that the transaction has begun or ended. */

@@ -35,6 +35,7 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     private boolean unrestricted;
     private boolean plain;
     private boolean ofPrimary;
+    private boolean redis;
     private boolean authenticated;
     private boolean resp3;
     private int database;
@@ -210,6 +211,15 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     @Override
     public final boolean trusted() {
         return ofPrimary;
+    }
+
+    @Override
+    public final boolean isRedis() {
+        return redis;
+    }
+
+    public final void isRedis(boolean value) {
+        redis = value;
     }
 
     /** Whether the connection leads to this node's primary, whose stream this node applies. */

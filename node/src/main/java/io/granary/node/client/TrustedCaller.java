@@ -13,6 +13,7 @@ public final class TrustedCaller implements Caller {
     private final ByteBufAllocator allocator;
     private final Transaction transaction = new Transaction();
     private int database;
+    private boolean redis;
 
     public TrustedCaller(ClientRegistry registry, ByteBufAllocator allocator) {
         this.profile = new ClientProfile("", "", null, -1, registry.nowMs());
@@ -33,6 +34,15 @@ public final class TrustedCaller implements Caller {
     @Override
     public boolean trusted() {
         return true;
+    }
+
+    @Override
+    public boolean isRedis() {
+        return redis;
+    }
+
+    public void isRedis(boolean value) {
+        redis = value;
     }
 
     @Override

@@ -33,6 +33,7 @@ public final class CallSettingsSource {
     private final FilterDirectives filters;
     private volatile CallSettings current;
     private volatile CallSettings ofStream;
+    private volatile CallSettings ofRedis;
 
     public CallSettingsSource(MemoryGuard memory, NodeCondition condition, Configuration configuration) {
         this.memory = memory;
@@ -69,6 +70,7 @@ public final class CallSettingsSource {
                 condition.paused() || condition.replica() ? ExpiredKeys.HIDDEN : ExpiredKeys.REMOVED);
         // a primary with other defaults for filters replicates the header of each new one
         ofStream = settings(STRING_BYTES_MAX, ExpiredKeys.SEEN).with(FilterSettings.DEFAULT);
+        ofRedis = ofStream.with(filters.current().forRedis());
     }
 
     private CallSettings settings(long stringBytesMax, ExpiredKeys expiredKeys) {
@@ -89,5 +91,10 @@ public final class CallSettingsSource {
      */
     public CallSettings ofStream() {
         return ofStream;
+    }
+
+    /** As {@link #ofStream}, for the stream or the append-only file of Redis. */
+    public CallSettings ofRedis() {
+        return ofRedis;
     }
 }

@@ -197,6 +197,10 @@ public final class DispatchServices {
         return callSettings.ofStream();
     }
 
+    CallSettings streamSettings(Caller trusted) {
+        return trusted.isRedis() ? callSettings.ofRedis() : callSettings.ofStream();
+    }
+
     public Clock clock() {
         return clock;
     }

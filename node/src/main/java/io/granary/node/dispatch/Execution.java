@@ -129,7 +129,7 @@ final class Execution {
 
     private CallSettings settings(Caller caller) {
         if (caller.trusted()) {
-            return services.streamSettings();
+            return services.streamSettings(caller);
         }
         CallSettings current = services.callSettings();
         return condition.importing() && client(caller).imports() ? current.with(ExpiredKeys.KEPT) : current;

@@ -111,6 +111,14 @@ public final class FileClient implements AutoCloseable {
         return replay;
     }
 
+    /** Tells whether Redis has written the next commands. */
+    public void readsRedis(boolean value) throws StreamException {
+        if (value != caller.isRedis()) {
+            flush();
+            caller.isRedis(value);
+        }
+    }
+
     /** Runs the commands that still wait. */
     public void flush() throws StreamException {
         if (parallel != null) {

@@ -35,6 +35,11 @@ public final class PrimarySession implements LoopBuffers.Room {
         this.spills = spills;
     }
 
+    /** Call this before the first bytes if the primary is Redis. */
+    public void isRedis(boolean value) {
+        session.isRedis(value);
+    }
+
     /** Selects the database in which the stream goes on. */
     public void select(int database) {
         session.database(database);

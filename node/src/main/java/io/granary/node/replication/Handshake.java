@@ -110,6 +110,7 @@ public final class Handshake {
     private final Identification identification;
     private final Queue<Question> open = new ArrayDeque<>();
     private final StringBuilder oddities = new StringBuilder();
+    private boolean withRedis;
 
     public Handshake(Introduction introduction, Wish wish) {
         this(introduction, wish, null);
@@ -143,6 +144,11 @@ public final class Handshake {
     /** Errors of the primary that do no harm, for the log; empty if there were none. */
     String oddities() {
         return oddities.toString();
+    }
+
+    /** Whether the primary is Redis. Granary and Valkey know {@code REPLCONF version}. */
+    boolean isWithRedis() {
+        return withRedis;
     }
 
     /** Takes the next line of an answer, without its line end. Empty lines only keep the link alive and are ignored. */
@@ -220,6 +226,7 @@ public final class Handshake {
     }
 
     private Step afterWord(Question question, String line) {
+        withRedis |= question == Question.VERSION && line.startsWith("-ERR");
         if (line.startsWith("-") && question != Question.VERSION) {
             String word = question.name().toLowerCase(Locale.ROOT).replace('_', '-');
             oddities.append(oddities.isEmpty() ? "" : "; ")

@@ -365,6 +365,10 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         }
     }
 
+    boolean leadsToRedis() {
+        return handshake.isWithRedis();
+    }
+
     private void accepted() {
         if (!handshake.oddities().isEmpty()) {
             log.notice(handshake.oddities());

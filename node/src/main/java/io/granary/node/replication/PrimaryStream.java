@@ -59,6 +59,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         this.log = log;
         history = replication.history();
         session = connector.follow(channel, this);
+        session.isRedis(link.leadsToRedis());
         session.select(Math.max(0, history.database()));
     }
 

@@ -112,11 +112,17 @@ final class ScriptedPrimary implements AutoCloseable {
 
         /** Answers the handshake like a real primary. Returns the replica's PSYNC request. */
         List<String> untilPsync() throws IOException {
+            return untilPsync(List.of("get"));
+        }
+
+        /** @param unknown the options of REPLCONF that this primary rejects */
+        List<String> untilPsync(List<String> unknown) throws IOException {
             while (true) {
                 List<String> request = request();
                 switch (request.getFirst()) {
                     case "PING" -> say("+PONG\r\n");
-                    case "REPLCONF" -> say(request.get(1).equals("get") ? "-ERR Unrecognized REPLCONF option: get\r\n" : "+OK\r\n");
+                    case "REPLCONF" -> say(unknown.contains(request.get(1))
+                            ? "-ERR Unrecognized REPLCONF option: " + request.get(1) + "\r\n" : "+OK\r\n");
                     case "CLUSTER" -> say("$" + NODE_ID.length() + "\r\n" + NODE_ID + "\r\n");
                     default -> {
                         return request;
