@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.node.client.ClientSession;
+import io.granary.node.commands.DumpCommands;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.ClusterIndexes;
@@ -20,6 +21,7 @@ import io.granary.node.features.search.SearchService;
 import io.granary.node.features.sentinel.SentinelPort;
 import io.granary.node.features.series.DroppedRuleLog;
 import io.granary.node.features.series.LabelQueries;
+import io.granary.node.features.series.SeriesDumps;
 import io.granary.node.features.source.KeySources;
 import io.granary.node.features.undo.FlushUndo;
 import io.granary.node.features.undo.MovedKeys;
@@ -32,14 +34,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The optional features of a node. This is the only class of the core that knows them.
  *
- * <p>Two features take part in commands of the core. The dispatchers get each of them as a single field, so that no command goes through
- * the list.
+ * <p>Three features take part in commands of the core. The core gets each of them as a single field, so that no command goes through the
+ * list.
  *
  * @param all in the order in which they start, and in which they stop
  * @param sourcedKeys null if no source is defined
  * @param clusterIndexes null without a cluster
  */
-record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nullable ClusterIndexes clusterIndexes) {
+record Features(
+        List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nullable ClusterIndexes clusterIndexes, DumpCommands.Deferral dumps) {
 
     /** @param node supplies its commands and its event loops later */
     static Features of(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
@@ -64,19 +67,21 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         NodeFeature series = new LabelQueries(storage.keyspace(), new LabelQueries.Services(
                 peers::view, base.condition(), copies.replication()::linked, peers.nodes(), () -> node.services().reads(), node::allocator,
                 () -> node.services().callSettings(), base.clock(), base.faults()));
+        SeriesDumps dumps = new SeriesDumps(
+                storage.keyspace(), base.condition().budget(), () -> node.services().reads(), node::allocator, base.faults());
         NodeFeature rules = new DroppedRuleLog(storage.keyspace().droppedRules(), base.log(), base.clock());
         if (!base.clustered()) {
-            return new Features(
-                    List.of(following, sources, indexes, series, rules, undo, compare, sentinel, compression), sourcedKeys, null);
+            return new Features(List.of(following, sources, indexes, series, dumps, rules, undo, compare, sentinel, compression),
+                    sourcedKeys, null, dumps);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
                 base.faults(), linkFile(base, "search-links-cluster"), () -> node.services().callSettings());
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
-        return new Features(List.of(following, sources, indexes, search, series, rules, undo, compare, balance, sentinel, compression),
-                sourcedKeys,
-                search.answers());
+        return new Features(
+                List.of(following, sources, indexes, search, series, dumps, rules, undo, compare, balance, sentinel, compression),
+                sourcedKeys, search.answers(), dumps);
     }
 
     private static NodeFeature following(

@@ -126,7 +126,7 @@ public final class Node implements Server {
                 new StandaloneCommands(standalone, sessions, passed, configuration), new SlowLog(), new ObservedCalls(configuration),
                 latency, new GcPauses(configuration, latency, base.clock()));
         roles = Roles.of(parts, this::loops, () -> observability().problems());
-        commands = new NodeCommands(parts, roles, this::observability, follower -> files().client(follower));
+        commands = new NodeCommands(parts, roles, optional.dumps(), this::observability, follower -> files().client(follower));
         BlockedRequests blocked = new BlockedRequests();
         services = services(parts, optional);
         Dispatchers dispatchers = new Dispatchers(services, blocked, clients.scripting().suspendable());

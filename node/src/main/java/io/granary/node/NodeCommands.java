@@ -71,7 +71,9 @@ final class NodeCommands {
      * @param observability asked for when a command runs
      * @param fileClients makes clients that run the commands of a file
      */
-    NodeCommands(Parts node, Roles roles, Supplier<Observability> observability, Function<StreamFollower, FileClient> fileClients) {
+    NodeCommands(
+            Parts node, Roles roles, DumpCommands.Deferral dumps, Supplier<Observability> observability,
+            Function<StreamFollower, FileClient> fileClients) {
         this.node = node;
         base = node.base();
         storage = node.storage();
@@ -86,7 +88,7 @@ final class NodeCommands {
         addClients(families);
         addServer(families);
         addMessages(families);
-        addData(families);
+        addData(families, dumps);
         addReplication(families);
         addCluster(families);
         families.add(roles.spread().commands());
@@ -140,10 +142,10 @@ final class NodeCommands {
         families.add(new TrackingCommands(clients.tracking()).table());
     }
 
-    private void addData(List<List<? extends Command<? super NodeCall>>> families) {
+    private void addData(List<List<? extends Command<? super NodeCall>>> families, DumpCommands.Deferral dumps) {
         families.add(new SnapshotCommands(copies.persistence().saves()).table());
         families.addAll(clients.scripting().families());
-        families.add(new DumpCommands(new CodecSettings(base.configuration())).table());
+        families.add(new DumpCommands(new CodecSettings(base.configuration()), dumps).table());
         families.add(new HashImportCommands().table());
         families.add(new MigrateCommand(node.moves().transfers()).table());
     }

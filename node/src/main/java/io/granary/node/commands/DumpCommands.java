@@ -52,11 +52,25 @@ public final class DumpCommands {
     /** The newest payload version that Redis 7.0 can load. Redis 7.0 is the oldest version that can be a replica of this node. */
     private static final int REPLICAS_READ = 10;
 
+    /** Answers DUMP from another thread if the value takes long to encode. */
+    @FunctionalInterface
+    public interface Deferral {
+
+        /** Returns whether it has blocked the client, and will answer it. The slot is locked. */
+        boolean defers(SlotCall call, long record, boolean pack);
+    }
+
     private final CodecSettings compression;
+    private final Deferral deferral;
 
     /** @param compression whether DUMP compresses long strings */
     public DumpCommands(CodecSettings compression) {
+        this(compression, (_, _, _) -> false);
+    }
+
+    public DumpCommands(CodecSettings compression, Deferral deferral) {
         this.compression = compression;
+        this.deferral = deferral;
     }
 
     public List<Command<SlotCall>> table() {
@@ -90,6 +104,9 @@ public final class DumpCommands {
         long record = call.lookupRead(KEY);
         if (record == SlotStore.NONE) {
             call.reply().nullBulk();
+            return;
+        }
+        if (deferral.defers(call, record, compression.packsStrings())) {
             return;
         }
         if (ValueCheck.marksDamage(DataTypes.KINDS.of(call.store(), record), call.store(), record)) {

@@ -9,6 +9,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.node.trial.JvmCluster;
 import io.granary.node.trial.JvmNode;
+import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -157,6 +158,20 @@ class LinearizableReadsTest {
 
             assertThat(writer.request("TS.ADD", "samples", "11", "5").isSilent(100)).isTrue();
             assertWaits(port, "TS.GET", "sums");
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void theDumpOfALongSeriesWaitsForTheWritesThatItShows() {
+        try (Connection writer = Connection.raw(primary.port()); Connection reader = Connection.raw(primary.port())) {
+            writer.cli("EVAL", "for i = 1, 20000 do redis.call('TS.ADD', KEYS[1], i, math.sqrt(i)) end", "1", KEY);
+            cluster.cut(primary, replica);
+            assertThat(writer.request("TS.ADD", KEY, "20001", "1").isSilent(20)).isTrue();
+            assertThat(reader.request("DUMP", KEY).isSilent(500)).isTrue();
+
+            cluster.heal();
+            assertThat(reader.frame()).isInstanceOf(Frame.Bulk.class);
         }
     }
 
