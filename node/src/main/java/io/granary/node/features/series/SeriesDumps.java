@@ -50,6 +50,8 @@ public final class SeriesDumps implements NodeFeature, DumpCommands.Deferral {
 
     /** A shorter series takes a few milliseconds at most. */
     private static final long IN_PLACE_BYTES_MAX = 64 << 10;
+    /** A late reply is shorter than 2 GB, and the chunks of a payload may be somewhat longer than the stored blocks. */
+    private static final long COPIED_BYTES_MAX = 1 << 30;
     private static final long STOP_TIMEOUT_MS = 60_000;
 
     private final Keyspace keyspace;
@@ -79,7 +81,7 @@ public final class SeriesDumps implements NodeFeature, DumpCommands.Deferral {
         }
         ByteTree tree = store.newTrees().bytes();
         tree.open(store, store.head(record));
-        if (tree.size() <= IN_PLACE_BYTES_MAX) {
+        if (tree.size() <= IN_PLACE_BYTES_MAX || tree.size() > COPIED_BYTES_MAX) {
             return false;
         }
         new Dump(call, record, pack, tree).begin();
@@ -161,6 +163,9 @@ public final class SeriesDumps implements NodeFeature, DumpCommands.Deferral {
                 MemorySegment payload = DumpPayload.of(ValueType.TIME_SERIES, Encoding.RAW, copy.segment(), 0, copy.length(), pack, arena);
                 free();
                 requireClient();
+                if (payload.byteSize() > Integer.MAX_VALUE - IN_PLACE_BYTES_MAX) {
+                    throw Errors.err("the payload exceeds 2 GB. Send DUMP in a transaction");
+                }
                 // the reply claims its memory itself
                 install(previous);
                 reply.bulk(payload, 0, payload.byteSize());
