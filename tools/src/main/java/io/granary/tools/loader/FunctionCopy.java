@@ -129,7 +129,7 @@ public final class FunctionCopy {
                                 + (follows ? "; FUNCTION DELETE removes it there" : "; --replace overwrites it");
                     }
                     replaced.add(library.name);
-                } else if (!replace || ofSource.stream().noneMatch(each -> each.name.equals(other.name))) {
+                } else if (follows || !replace || ofSource.stream().noneMatch(each -> each.name.equals(other.name))) {
                     // all libraries share one namespace, which ignores case
                     for (String function : library.functions) {
                         if (other.functions.stream().anyMatch(function::equalsIgnoreCase)) {

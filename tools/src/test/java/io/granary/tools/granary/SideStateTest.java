@@ -204,6 +204,18 @@ class SideStateTest extends EmbeddedStories {
     }
 
     @Test
+    void aRepeatedFollowRefusesAFunctionThatHasMovedToAnotherLibrary() throws IOException {
+        use(EmbeddedCluster.start(1));
+        load(old, "first", "one", 1);
+        Run.expecting(0, "follow", from, any);
+        Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
+        load(old, "first", "two", 2);
+        load(old, "second", "one", 3);
+
+        assertThat(Run.expecting(1, "follow", from, any).err()).contains("has the function one in the library first");
+    }
+
+    @Test
     void followKeepsUpWithLibrariesThatNeedNotBeLeftOut() throws IOException {
         use(EmbeddedCluster.start(1));
         Run.expecting(0, "follow", from, any, "--leave-out", "functions");

@@ -86,6 +86,12 @@ public record FollowPlan(
         return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber, pair);
     }
 
+    /** This plan after its start was refused. It has copied no library that a later plan could replace. */
+    FollowPlan refused() {
+        return new FollowPlan(
+                Phase.STOPPED, host, port, tls, username, "", standaloneServer, List.of("type:functions"), firstCopyNumber, pair);
+    }
+
     /** What remains of this plan at a node that has left its cluster. */
     FollowPlan forgotten() {
         return new FollowPlan(Phase.STOPPED, host, port, tls, "", "", standaloneServer, leaveOut, firstCopyNumber, "");

@@ -68,7 +68,7 @@ public final class PlanChanges {
         following.agree(plan);
         // A client may have written until its node learned of the plan.
         String problem = problem("CHECK", server, Long.toString(plan.firstCopyNumber()));
-        following.agree(plan.in(problem == null ? Phase.FOLLOWING : Phase.STOPPED));
+        following.agree(problem == null ? plan.in(Phase.FOLLOWING) : plan.refused());
         requireNone(problem);
     }
 
