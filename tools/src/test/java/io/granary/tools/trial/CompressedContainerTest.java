@@ -187,7 +187,8 @@ class CompressedContainerTest {
                 assertThat(batch(client, first, i -> new Object[] {"HDEL", key(i), "flag"})).noneMatch(Frame::isError);
             }
         }
-        assertThat(stored(primary)).isCloseTo(storedBytes, withinPercentage(3));
+        // edited values stay uncompressed for 30 seconds, in up to half of the free memory
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(stored(primary)).isCloseTo(storedBytes, withinPercentage(3)));
     }
 
     private void overwriteWithNoise() throws IOException {
