@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -256,7 +257,7 @@ final class FormationPlan {
         Map<NodeView, Long> crowding = new LinkedHashMap<>();
         primaries.forEach(primary -> crowding.put(primary, ReplicaPlacement.crowding(
                 machines.location(view.myself()), machines.location(primary),
-                view.replicasOf(primary.id()).stream().map(machines::location).toList())));
+                Stream.concat(Stream.of(primary), view.replicasOf(primary.id()).stream()).map(machines::location).toList())));
         long least = crowding.values().stream().mapToLong(Long::longValue).min().orElse(0);
         return crowding.entrySet().stream().filter(each -> each.getValue() == least).map(Map.Entry::getKey).toList();
     }

@@ -27,6 +27,11 @@ public record Location(String zone, String host) {
         return crowding;
     }
 
+    /** How much of this location all other nodes share. It is 0 unless they are all in this zone or on this host. */
+    long confinement(Collection<Location> others) {
+        return (others.stream().allMatch(this::sharesHost) ? MACHINE_WEIGHT : 0) + (others.stream().allMatch(this::sharesZone) ? 1 : 0);
+    }
+
     private boolean sharesZone(Location other) {
         return !zone.isEmpty() && zone.equals(other.zone);
     }

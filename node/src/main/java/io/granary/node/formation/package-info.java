@@ -7,6 +7,7 @@
  * founds the cluster, but only when all seeds answer and are empty. A node takes its share of the slots only while no node knows an
  * owner of them (docs/internals/adr/0010). The same thread reconnects members whose address has changed.
  *
- * <p>{@code PrimarySpread} keeps the primaries spread over machines and zones, also in clusters without seeds.
+ * <p>{@code ReplicaPlacement} chooses the primaries of replicas, also for the subcommands of {@code granary}.
+ * {@code PrimarySpread} keeps the primaries spread over machines and zones, also in clusters without seeds.
  */
 package io.granary.node.formation;

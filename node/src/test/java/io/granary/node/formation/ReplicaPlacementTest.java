@@ -38,7 +38,7 @@ class ReplicaPlacementTest {
     @Test
     void aSharedHostCountsMoreThanASharedZoneAndThePrimaryBreaksATie() {
         Location primary = new Location("a", "one");
-        List<Location> others = List.of(new Location("b", "two"));
+        List<Location> others = List.of(new Location("b", "two"), primary);
         assertThat(Stream.of(new Location("b", "three"), new Location("a", "three"), others.getFirst(), primary)
                 .map(replica -> ReplicaPlacement.crowding(replica, primary, others)).toList()).isSorted().doesNotHaveDuplicates();
         assertThat(ReplicaPlacement.crowding(new Location("c", "three"), primary, others)).isZero();

@@ -10,10 +10,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Finding.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -181,27 +178,25 @@ public final class Formation {
         }
         progress.accept("appointing the replicas");
         List<NodeReport> reports = reports();
-        Map<String, Integer> replicas = new LinkedHashMap<>();
-        reports.stream().filter(report -> !report.slots().isEmpty()).forEach(report -> replicas.put(report.id(), 0));
-        reports.forEach(report -> replicas.computeIfPresent(report.self().primaryId(), (_, count) -> count + 1));
         for (NodeReport report : reports) {
-            if (report.slots().isEmpty() && report.isPrimary() && !report.isWitness() && !replicas.isEmpty()) {
-                String primary = primaryFor(report, reports, replicas);
+            Optional<NodeReport> primary = report.slots().isEmpty() && report.isPrimary() && !report.isWitness()
+                    ? primaryFor(report, reports) : Optional.empty();
+            if (primary.isPresent()) {
                 try (Connection connection = Connection.open(report.address(), access)) {
-                    connection.call("CLUSTER", "REPLICATE", primary);
+                    connection.call("CLUSTER", "REPLICATE", primary.get().id());
                 }
-                replicas.merge(primary, 1, Integer::sum);
             }
         }
         return true;
     }
 
-    /** The primary from the placement if it owns slots, otherwise the primary with the fewest replicas. */
-    private String primaryFor(NodeReport replica, List<NodeReport> reports, Map<String, Integer> replicas) {
+    /** The primary from the placement. If it has lost its slots, for example in a failover, the replica is placed like an added one. */
+    private Optional<NodeReport> primaryFor(NodeReport replica, List<NodeReport> reports) throws IOException {
         Address wanted = placement.primaries().get(replica.address());
-        return reports.stream().filter(report -> report.address().equals(wanted) && !report.slots().isEmpty())
-                .map(NodeReport::id).findFirst()
-                .orElseGet(() -> Collections.min(replicas.entrySet(), Map.Entry.comparingByValue()).getKey());
+        Optional<NodeReport> planned = reports.stream().filter(report -> report.address().equals(wanted) && !report.slots().isEmpty())
+                .findFirst();
+        // a new survey also shows the replicas that were just appointed
+        return planned.isPresent() ? planned : Joining.primaryInNeed(new Survey(reports()), replica);
     }
 
     /** Whether every node knows all others well enough to become a replica of one of them. */

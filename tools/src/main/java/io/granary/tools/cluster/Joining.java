@@ -1,6 +1,5 @@
 package io.granary.tools.cluster;
 
-import io.granary.node.formation.Location;
 import io.granary.node.formation.ReplicaPlacement;
 import io.granary.node.problem.ProblemCode;
 import io.granary.resp.Frame;
@@ -9,8 +8,6 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -135,15 +132,9 @@ public final class Joining {
     /** Chooses a primary for a replica: a primary with slots and the fewest replicas, in another zone and on another host if possible. */
     public static Optional<NodeReport> primaryInNeed(Survey survey, NodeReport replica) {
         List<NodeReport> owners = survey.answeringOwners().stream().filter(primary -> !primary.id().equals(replica.id())).toList();
-        return owners.isEmpty() ? Optional.empty() : Optional.of(Collections.min(owners, Comparator
-                .comparingInt((NodeReport primary) -> others(survey, primary, replica).size())
-                .thenComparingLong(primary -> ReplicaPlacement.crowding(
-                        replica.location(), primary.location(), others(survey, primary, replica)))));
-    }
-
-    /** Where the other replicas of a primary are. */
-    private static List<Location> others(Survey survey, NodeReport primary, NodeReport replica) {
-        return survey.replicasOf(primary).stream().filter(each -> !each.id().equals(replica.id())).map(NodeReport::location).toList();
+        ReplicaPlacement<NodeReport> placement = new ReplicaPlacement<>(owners,
+                primary -> survey.shardOf(primary).stream().filter(node -> !node.id().equals(replica.id())).toList(), NodeReport::location);
+        return owners.isEmpty() ? Optional.empty() : Optional.ofNullable(placement.assign(List.of(replica)).get(replica));
     }
 
     /** Makes a node a replica of a primary. Returns false if its sync makes no progress for the length of the deadline. */

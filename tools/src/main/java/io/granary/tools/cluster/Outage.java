@@ -220,7 +220,7 @@ final class Outage {
         if (!syncing.isEmpty()) {
             return Advice.awaitSync(syncing);
         }
-        if (ReplicaExchange.plan(survey).stream().anyMatch(exchange -> exchange.primaryOfOther().equals(primary))) {
+        if (ReplicaExchange.plan(survey).stream().anyMatch(exchange -> exchange.improvesShardOf(primary))) {
             return Remedy.own("Run " + survey.command("rebalance", "--zones"));
         }
         // only for a local cluster does the text name no place

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Surveys put together by hand: each node is added as it tells itself and is then seen so by all others. */
-final class Reports {
+public final class Reports {
 
     private final List<NodeReport> reports = new ArrayList<>();
     private final List<String> lines = new ArrayList<>();
@@ -21,22 +21,22 @@ final class Reports {
     }
 
     /** @param slots as CLUSTER NODES ends: slots, and in brackets those that are open */
-    Reports primary(int node, String host, long epoch, String slots) {
+    public Reports primary(int node, String host, long epoch, String slots) {
         return add(node, host, "master", "-", epoch, slots);
     }
 
-    Reports replica(int node, String host, int primary) {
+    public Reports replica(int node, String host, int primary) {
         return add(node, host, "slave", id(primary), 0, "");
     }
 
     /** All nodes on a host are in a zone. */
-    Reports zone(String host, String zone) {
+    public Reports zone(String host, String zone) {
         zones.put(host, zone);
         return this;
     }
 
     /** The nodes with these hosts in their addresses have this {@code machine-name}. */
-    Reports machine(String machine, String... hosts) {
+    public Reports machine(String machine, String... hosts) {
         List.of(hosts).forEach(host -> machines.put(host, machine));
         return this;
     }
@@ -54,7 +54,7 @@ final class Reports {
     }
 
     /** Everybody answers, and sees what the others say of themselves. */
-    Survey survey() {
+    public Survey survey() {
         for (String own : lines) {
             List<String> seen = lines.stream().map(line -> line.equals(own)
                     ? line.replaceFirst(" (master|slave) ", " myself,$1 ") : line.replaceAll(" \\[[^]]*]", "")).toList();

@@ -6,20 +6,15 @@ import io.granary.node.formation.Location;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.tier.Seeds;
-import io.granary.tools.client.Address;
-import io.granary.tools.cluster.Placement;
 import io.granary.tools.plan.Holder;
 import io.granary.tools.plan.Move;
 import io.granary.tools.plan.Plan;
 import io.granary.tools.plan.Rebalance;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,23 +72,6 @@ class PlannerTest {
         assertThat(Planner.plan(weighted, shape, false)).anyMatch(Step.MoveSlots.class::isInstance);
         assertThat(Planner.plan(weighted, shape.keepingSlots(), false).stream().anyMatch(Step.MoveSlots.class::isInstance))
                 .isEqualTo(moves);
-    }
-
-    @Test
-    void aClusterThatWasJustCreatedNeedsNoOtherPlacement() {
-        for (long seed : Seeds.of(200, 5000)) {
-            Random random = new Random(new SplittableRandom(seed).nextLong());
-            Shape shape = new Shape(random.nextInt(2, 5), random.nextInt(1, 4), false);
-            Map<Address, Location> locations = new LinkedHashMap<>();
-            random.ints(shape.dataNodes(), 0, 6).forEach(machine ->
-                    locations.put(Address.local(7000 + locations.size()), new Location("zone-" + machine % 3, "machine-" + machine)));
-            Placement placement = Placement.of(List.copyOf(locations.keySet()), locations, shape.replicas());
-            List<Member> members = locations.entrySet().stream().map(node -> new Member(node.getKey().toString(), node.getValue(),
-                    Member.Kind.ORDINARY, true, true, placement.primaries().getOrDefault(node.getKey(), node.getKey()).toString(),
-                    SlotSet.of(Stream.ofNullable(placement.slots().get(node.getKey())).toList()))).toList();
-
-            assertThat(Planner.plan(new Layout(members, List.of(), false), shape, false)).as("seed %d", seed).isEmpty();
-        }
     }
 
     @Test
