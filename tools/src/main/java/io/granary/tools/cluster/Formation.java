@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.formation.ReplicaPlacement;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
@@ -10,11 +11,15 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Finding.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Creates a cluster from running nodes. It introduces nodes that do not know each other, assigns the slots, and makes replicas of
@@ -177,26 +182,34 @@ public final class Formation {
             return false;
         }
         progress.accept("appointing the replicas");
-        List<NodeReport> reports = reports();
-        for (NodeReport report : reports) {
-            Optional<NodeReport> primary = report.slots().isEmpty() && report.isPrimary() && !report.isWitness()
-                    ? primaryFor(report, reports) : Optional.empty();
-            if (primary.isPresent()) {
-                try (Connection connection = Connection.open(report.address(), access)) {
-                    connection.call("CLUSTER", "REPLICATE", primary.get().id());
-                }
+        for (Map.Entry<NodeReport, NodeReport> appointment : appointments(new Survey(reports()), placement).entrySet()) {
+            try (Connection connection = Connection.open(appointment.getKey().address(), access)) {
+                connection.call("CLUSTER", "REPLICATE", appointment.getValue().id());
             }
         }
         return true;
     }
 
-    /** The primary from the placement. If it has lost its slots, for example in a failover, the replica is placed like an added one. */
-    private Optional<NodeReport> primaryFor(NodeReport replica, List<NodeReport> reports) throws IOException {
-        Address wanted = placement.primaries().get(replica.address());
-        Optional<NodeReport> planned = reports.stream().filter(report -> report.address().equals(wanted) && !report.slots().isEmpty())
-                .findFirst();
-        // a new survey also shows the replicas that were just appointed
-        return planned.isPresent() ? planned : Joining.primaryInNeed(new Survey(reports()), replica);
+    /**
+     * The primary of each node that has yet to become a replica. If its planned primary has lost its slots, for example in a failover,
+     * the node joins the shard that is smallest after the other appointments.
+     */
+    static Map<NodeReport, NodeReport> appointments(Survey survey, Placement placement) {
+        List<NodeReport> owners = survey.answeringOwners();
+        if (owners.isEmpty()) {
+            return Map.of();
+        }
+        List<NodeReport> empty = survey.dataPrimaries().stream().filter(node -> node.slots().isEmpty()).toList();
+        Map<NodeReport, NodeReport> primaries = new LinkedHashMap<>();
+        for (NodeReport node : empty) {
+            Address planned = placement.primaries().get(node.address());
+            owners.stream().filter(owner -> owner.address().equals(planned)).findFirst().ifPresent(owner -> primaries.put(node, owner));
+        }
+        Function<NodeReport, List<NodeReport>> shards = owner ->
+                Stream.concat(survey.shardOf(owner).stream(), empty.stream().filter(node -> owner.equals(primaries.get(node)))).toList();
+        List<NodeReport> remaining = empty.stream().filter(node -> !primaries.containsKey(node)).toList();
+        primaries.putAll(new ReplicaPlacement<NodeReport>(owners, shards, NodeReport::location).assign(remaining));
+        return primaries;
     }
 
     /** Whether every node knows all others well enough to become a replica of one of them. */

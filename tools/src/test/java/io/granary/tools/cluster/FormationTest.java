@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** When {@code granary up} calls a cluster ok, and what it says if the cluster is not ok in time. */
+/** Which replicas {@code granary up} appoints, when it calls a cluster ok, and what it says if the cluster is not ok in time. */
 class FormationTest {
 
     @Test
@@ -23,6 +23,20 @@ class FormationTest {
 
             assertThat(formation.form(Deadline.inSeconds(60))).isTrue();
         }
+    }
+
+    /** Node 4 has replaced node 1, the planned primary of nodes 4 and 7. Nodes 5, 6, 8 and 9 keep their planned primaries. */
+    @Test
+    void replicasOfAReplacedPrimaryFillTheSmallestShard() {
+        Reports reports = new Reports().primary(1, "a", 1, "").primary(2, "a", 2, "5461-10922").primary(3, "a", 3, "10923-16383")
+                .primary(4, "a", 10, "0-5460");
+        List.of(5, 6, 7, 8, 9).forEach(node -> reports.primary(node, "a", node, ""));
+        Survey survey = reports.survey();
+
+        Map<NodeReport, NodeReport> primaries = Formation.appointments(survey, Placement.of(survey.answeringAddresses(), Map.of(), 2));
+
+        assertThat(primaries.entrySet().stream().map(each -> each.getKey().address().port() + " > " + each.getValue().address().port()))
+                .containsExactlyInAnyOrder("7001 > 7004", "7007 > 7004", "7005 > 7002", "7008 > 7002", "7006 > 7003", "7009 > 7003");
     }
 
     private static List<String> obstacles(String replica) {
