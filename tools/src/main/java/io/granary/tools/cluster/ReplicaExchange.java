@@ -14,8 +14,15 @@ public record ReplicaExchange(Move<NodeReport> first, Move<NodeReport> second) {
 
     /** The exchanges that spread each shard over zones and hosts, as far as possible. */
     public static List<ReplicaExchange> plan(Survey survey) {
-        return new ReplicaPlacement<>(survey.primaries(), survey::shardOf, NodeReport::location).exchanges().stream()
-                .map(exchange -> new ReplicaExchange(exchange.first(), exchange.second())).toList();
+        return plan(placement(survey));
+    }
+
+    static List<ReplicaExchange> plan(ReplicaPlacement<NodeReport> placement) {
+        return placement.exchanges().stream().map(exchange -> new ReplicaExchange(exchange.first(), exchange.second())).toList();
+    }
+
+    static ReplicaPlacement<NodeReport> placement(Survey survey) {
+        return new ReplicaPlacement<>(survey.primaries(), survey::shardOf, NodeReport::location);
     }
 
     boolean improvesShardOf(NodeReport primary) {
