@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
 import io.granary.slots.SlotSet;
@@ -16,6 +17,8 @@ class CompressedCommandsTest {
     @Test
     void aScriptThatReadsAndShortensAllKeysDoesNotInflateThem() {
         try (TestNode node = TestNode.start("--compression", "yes"); Connection client = node.connect()) {
+            // the tick that turns compression on also sets the budget for reopened values
+            await().until(node.node().keyspace().compression()::isOn);
             ForcedCompression.apply(node.node(), SlotSet.ALL, "");
             String growth = client.ask("EVAL", """
                     local function used() return redis.call('INFO', 'memory'):match('used_memory:(%d+)') end

@@ -12,6 +12,8 @@ public final class ForcedCompression {
     public static long apply(Node node, SlotSet slots, String dictionary) {
         Compression compression = node.keyspace().compression();
         compression.openBytesMax(0);
+        // the next tick would do this, but a command may come first
+        compression.reopenedBytesMax(0, 0);
         compression.set(slots, dictionary.getBytes(StandardCharsets.US_ASCII));
         compression.walk();
         return compression.savedBytes();
