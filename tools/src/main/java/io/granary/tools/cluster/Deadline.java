@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** A point in time at which a wait ends. */
 public final class Deadline {
 
-    private static final int POLL_MS = 25;
+    private static final long POLL_MS_MIN = 25;
+    private static final long POLL_MS_MAX = 250;
+    /** Between these limits, a pause lasts this part of the wait so far. So it delays the result by at most a tenth. */
+    private static final int POLL_DIVISOR = 10;
     private static final long SURVEY_INTERVAL_MS_MAX = 1000;
     /** The minimum number of surveys before a wait without progress ends. */
     private static final int SURVEYS = 4;
@@ -97,12 +100,16 @@ public final class Deadline {
         T take() throws IOException;
     }
 
-    /** Returns the first result that is wanted, or the last one if the deadline passes. */
+    /**
+     * Returns the first result that is wanted, or the last one if the deadline passes. The pauses grow, because many probes survey all
+     * nodes, and would slow the work that they wait for.
+     */
     public <T> T poll(Probe<T> probe, Predicate<T> wanted) throws IOException {
+        long beganNs = System.nanoTime();
         T last = probe.take();
         while (!wanted.test(last) && !passed()) {
             try {
-                Thread.sleep(POLL_MS);
+                Thread.sleep(Math.clamp((System.nanoTime() - beganNs) / 1_000_000 / POLL_DIVISOR, POLL_MS_MIN, POLL_MS_MAX));
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
                 break;
