@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -49,7 +50,7 @@ public final class RecordsText {
     }
 
     static String exclusionsOf(InSyncRecord record) {
-        return new TreeMap<>(record.exclusions()).entrySet().stream()
+        return record.exclusions().isEmpty() ? "" : new TreeMap<>(record.exclusions()).entrySet().stream()
                 .map(exclusion -> exclusion.getKey() + ":" + exclusion.getValue().term() + ":" + exclusion.getValue().offset())
                 .collect(Collectors.joining("+"));
     }
@@ -59,7 +60,7 @@ public final class RecordsText {
     }
 
     private static String of(Set<NodeId> nodes) {
-        return VotersText.of(nodes.stream().sorted().toList());
+        return VotersText.of(new TreeSet<>(nodes));
     }
 
     static InSyncRecord record(String text) {

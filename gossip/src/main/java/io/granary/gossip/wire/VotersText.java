@@ -6,9 +6,11 @@ import io.granary.gossip.VoterList;
 import io.granary.gossip.VoterMessage;
 import io.granary.gossip.VoterMessage.Ballot;
 import io.granary.gossip.VoterMessage.Proposal;
+import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +42,13 @@ public final class VotersText {
         return String.join(",", of(stored.list()), of(stored.promised()), of(stored.accepted()), of(stored.witnesses()));
     }
 
-    static String of(List<NodeId> ids) {
-        return ids.stream().map(NodeId::hex).collect(Collectors.joining("+"));
+    /** This and {@link #ids} run for most heartbeats. Streams would take several times as long until C2 has compiled them. */
+    static String of(Collection<NodeId> ids) {
+        StringJoiner text = new StringJoiner("+");
+        for (NodeId id : ids) {
+            text.add(id.hex());
+        }
+        return text.toString();
     }
 
     private static String of(Ballot ballot) {
@@ -73,8 +80,15 @@ public final class VotersText {
     }
 
     static List<NodeId> ids(String text, int max) {
+        if (text.isEmpty()) {
+            return List.of();
+        }
+        Set<NodeId> ids = new TreeSet<>();
         // further IDs stay in the last part, and make it invalid
-        return text.isEmpty() ? List.of() : Stream.of(text.split("\\+", max)).map(NodeId::new).sorted().distinct().toList();
+        for (String id : text.split("\\+", max)) {
+            ids.add(new NodeId(id));
+        }
+        return List.copyOf(ids);
     }
 
     private static Ballot ballot(String text) {
