@@ -60,19 +60,8 @@ public final class ReplicaPlacement<N> {
         }
     }
 
-    /** A replica changes its primary, and no other replica takes its place. */
-    public record Transfer<N>(N replica, N from, N to) {}
-
     /** @param location of the primary */
     private record Shard<N>(N primary, Location location, List<Location> nodes) {}
-
-    /** A possible transfer. */
-    private record Candidate<N>(Replica<N> replica, Shard<N> target) {
-
-        int sizeDifference() {
-            return replica.shard.nodes.size() - target.nodes.size();
-        }
-    }
 
     private static final class Replica<N> {
         final N node;
@@ -96,15 +85,6 @@ public final class ReplicaPlacement<N> {
             return location.crowding(others()) > 0;
         }
 
-        /** Whether its shard is no more confined without it. */
-        boolean isDispensable() {
-            return shard.location.confinement(others()) == shard.location.confinement(shard.nodes);
-        }
-
-        long crowdingGainIn(Shard<N> next) {
-            return location.crowding(others()) - location.crowding(next.nodes);
-        }
-
         long crowdingInPlaceOf(Replica<N> other) {
             return crowding(location, other.shard.location, other.others());
         }
@@ -121,7 +101,7 @@ public final class ReplicaPlacement<N> {
             other.follow(mine);
         }
 
-        void follow(Shard<N> next) {
+        private void follow(Shard<N> next) {
             shard.nodes.remove(location);
             shard = next;
             shard.nodes.add(location);
@@ -188,32 +168,6 @@ public final class ReplicaPlacement<N> {
             }
         }
         return helped;
-    }
-
-    /**
-     * Moves crowded replicas to shards with at least two nodes less, and returns the transfers in order. An interrupted exchange leaves
-     * such shards behind, and its second replica is crowded.
-     *
-     * @param mayGrow whether the shard of a primary may get a further replica
-     */
-    public List<Transfer<N>> transfers(Predicate<N> mayGrow) {
-        List<Shard<N>> targets = shards.stream().filter(shard -> mayGrow.test(shard.primary)).toList();
-        List<Transfer<N>> transfers = new ArrayList<>();
-        for (Optional<Candidate<N>> next = nextTransfer(targets); next.isPresent(); next = nextTransfer(targets)) {
-            Replica<N> replica = next.get().replica;
-            Shard<N> target = next.get().target;
-            transfers.add(new Transfer<>(replica.node, replica.shard.primary, target.primary));
-            replica.follow(target);
-        }
-        return transfers;
-    }
-
-    private Optional<Candidate<N>> nextTransfer(List<Shard<N>> targets) {
-        Comparator<Candidate<N>> byGain = Comparator.<Candidate<N>>comparingInt(Candidate::sizeDifference)
-                .thenComparingLong(candidate -> candidate.replica.crowdingGainIn(candidate.target));
-        return replicas.values().stream().filter(replica -> replica.isCrowded() && replica.isDispensable())
-                .flatMap(replica -> targets.stream().map(target -> new Candidate<N>(replica, target)))
-                .filter(candidate -> candidate.sizeDifference() >= 2).max(byGain);
     }
 
     /**

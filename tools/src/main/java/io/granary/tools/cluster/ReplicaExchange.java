@@ -14,15 +14,8 @@ public record ReplicaExchange(Move<NodeReport> first, Move<NodeReport> second) {
 
     /** The exchanges that spread each shard over zones and hosts, as far as possible. */
     public static List<ReplicaExchange> plan(Survey survey) {
-        return plan(placement(survey));
-    }
-
-    static List<ReplicaExchange> plan(ReplicaPlacement<NodeReport> placement) {
-        return placement.exchanges().stream().map(exchange -> new ReplicaExchange(exchange.first(), exchange.second())).toList();
-    }
-
-    static ReplicaPlacement<NodeReport> placement(Survey survey) {
-        return new ReplicaPlacement<>(survey.primaries(), survey::shardOf, NodeReport::location);
+        return new ReplicaPlacement<>(survey.primaries(), survey::shardOf, NodeReport::location).exchanges().stream()
+                .map(exchange -> new ReplicaExchange(exchange.first(), exchange.second())).toList();
     }
 
     boolean improvesShardOf(NodeReport primary) {
@@ -33,6 +26,12 @@ public record ReplicaExchange(Move<NodeReport> first, Move<NodeReport> second) {
     public boolean carryOut(Links links, Deadline deadline) throws IOException {
         return Joining.follow(first.replica(), first.primary(), links, deadline)
                 && Joining.follow(second.replica(), second.primary(), links, deadline);
+    }
+
+    /** What remains if an exchange is interrupted. A new plan would lack it, because the shards then differ in size. */
+    public String lastStep() {
+        return "wait until " + first.replica().address() + " is in sync, and run CLUSTER REPLICATE " + second.primary().id() + " at "
+                + second.replica().address();
     }
 
     @Override

@@ -4,8 +4,6 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ReplicaExchange;
-import io.granary.tools.cluster.ReplicaPlan;
-import io.granary.tools.cluster.ReplicaTransfer;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.Leftovers;
 import io.granary.tools.move.Measure;
@@ -93,35 +91,25 @@ final class RebalanceCommand implements Callable<Integer> {
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         facts.put("by", measure.toString());
         facts.put("nodes", shares(survey, holders, costs, plan));
-        ReplicaPlan replicas = zones ? ReplicaPlan.of(survey) : ReplicaPlan.EMPTY;
-        replicas.transfers().forEach(transfer -> verb.screen().say("Zones: " + transfer));
-        replicas.exchanges().forEach(exchange -> verb.screen().say("Zones: " + exchange));
+        List<ReplicaExchange> exchanges = zones ? ReplicaExchange.plan(survey) : List.of();
+        exchanges.forEach(exchange -> verb.screen().say("Zones: " + exchange));
         verb.keep(facts, planning);
         if (!planning.planOnly()) {
             verb.carryOut(survey, leftovers, plan, facts);
-            reassign(survey, replicas);
+            exchange(exchanges);
         }
         verb.screen().print(facts);
         return ExitCode.OK;
     }
 
-    private void reassign(Survey survey, ReplicaPlan replicas) throws IOException {
+    private void exchange(List<ReplicaExchange> exchanges) throws IOException {
         try (Links links = new Links(options.access())) {
-            for (ReplicaTransfer transfer : replicas.transfers()) {
-                if (!transfer.carryOut(survey, links, options.deadline())) {
-                    throw unfinished(transfer.toString());
-                }
-            }
-            for (ReplicaExchange exchange : replicas.exchanges()) {
+            for (ReplicaExchange exchange : exchanges) {
                 if (!exchange.carryOut(links, options.deadline())) {
-                    throw unfinished(exchange.toString());
+                    throw new IOException(exchange + ": not done after " + options.timeout() + ". To finish it, " + exchange.lastStep());
                 }
             }
         }
-    }
-
-    private IOException unfinished(String step) {
-        return new IOException(step + ": not done after " + options.timeout() + "; the same command goes on with it");
     }
 
     private List<Holder> holders(Survey survey, Leftovers leftovers) throws IOException {

@@ -32,6 +32,16 @@ class ReplicaExchangeTest {
     }
 
     @Test
+    void theLastStepMovesTheSecondReplica() {
+        pods.replica(5, "e", 2).replica(6, "f", 2).machine("one", "e", "f");
+        Survey survey = pods.survey();
+        NodeReport first = survey.answering().stream().filter(node -> node.address().port() == 7004).findAny().orElseThrow();
+
+        assertThat(ReplicaExchange.plan(survey).getFirst().lastStep())
+                .isEqualTo("wait until d:7004 is in sync, and run CLUSTER REPLICATE " + first.self().primaryId() + " at c:7003");
+    }
+
+    @Test
     void theBestPartnerSavesASecondExchange() {
         pods.primary(5, "e", 3, "").replica(6, "f", 5).zone("e", "eu-2").zone("f", "eu-3");
         List.of("a", "c", "d").forEach(host -> pods.zone(host, "eu-1"));
