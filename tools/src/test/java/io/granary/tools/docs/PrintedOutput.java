@@ -16,6 +16,7 @@ final class PrintedOutput {
     private static final Duration PAUSE = Duration.ofMillis(200);
     /** Each call of granary starts a JVM, which takes the processor from the nodes. */
     private static final Duration CLI_PAUSE = Duration.ofSeconds(1);
+    private static final Pattern CLI = Pattern.compile("(bin/)?granary");
 
     /**
      * A question may be asked again until the answer is the one that the page shows; anything else is done once. All nodes know a new user
@@ -37,7 +38,7 @@ final class PrintedOutput {
         Shell.Result result = shell.run(step.command());
         while (!isAsWritten(result, pattern) && (QUESTION.matcher(step.command()).lookingAt() || result.printed().startsWith(NOT_STARTED))
                 && System.nanoTime() - deadline < 0) {
-            LockSupport.parkNanos((step.command().startsWith("granary") ? CLI_PAUSE : PAUSE).toNanos());
+            LockSupport.parkNanos((CLI.matcher(step.command()).lookingAt() ? CLI_PAUSE : PAUSE).toNanos());
             result = shell.run(step.command());
         }
         if (!isAsWritten(result, pattern)) {

@@ -1,5 +1,6 @@
 package io.granary.tools.docs;
 
+import static io.granary.tools.trial.Polls.awaitCalmly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -113,7 +114,7 @@ final class SecondRegionTest {
     }
 
     private void awaitReply(Region region, int port, String request, Predicate<String> wanted) {
-        await().pollInSameThread().untilAsserted(() -> assertThat(run(region, cli(region, port, request))).matches(wanted));
+        awaitCalmly().pollInSameThread().untilAsserted(() -> assertThat(run(region, cli(region, port, request))).matches(wanted));
     }
 
     private void cause(String event) throws IOException, InterruptedException {

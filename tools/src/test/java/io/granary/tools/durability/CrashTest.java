@@ -1,7 +1,7 @@
 package io.granary.tools.durability;
 
+import static io.granary.tools.trial.Polls.awaitCalmly;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.tier.Seeds;
@@ -110,7 +110,7 @@ class CrashTest {
             nodes.put(port, node);
             node.start();
         }
-        await().until(() -> nodes.values().stream().allMatch(TrialNode::answers));
+        awaitCalmly().until(() -> nodes.values().stream().allMatch(TrialNode::answers));
         return nodes.values().stream().map(node -> node.address().toString());
     }
 
@@ -125,7 +125,7 @@ class CrashTest {
         try (DurabilityOracle oracle = new DurabilityOracle(ports, null, kill, restart, ABSENCE_MS, seed)) {
             for (int port : ports) {
                 // a replica may still be in its first sync
-                await().untilAsserted(() -> {
+                awaitCalmly().untilAsserted(() -> {
                     InfoText info = oracle.info(port, "promise");
                     assertThat(info.text("aof_fsync")).isEqualTo("always");
                     assertThat(info.text("write_quorum")).isEqualTo(ports.size() == 1 ? "no" : "majority");

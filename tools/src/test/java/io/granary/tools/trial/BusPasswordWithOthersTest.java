@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import static io.granary.tools.trial.Polls.awaitCalmly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -52,12 +53,13 @@ class BusPasswordWithOthersTest {
     /** A message travels on the outbound link of its publisher, so this needs every link. */
     private static void awaitAllLinks(List<TrialNode> nodes) {
         for (TrialNode receiver : nodes) {
-            await().until(receiver::answers);
+            awaitCalmly().until(receiver::answers);
             for (TrialNode sender : nodes) {
                 try (Connection subscriber = Connection.raw(receiver.port())) {
                     subscriber.ask("AUTH", PASSWORD);
                     subscriber.ask("SUBSCRIBE", "from-" + sender.port());
-                    await().until(() -> !sender.tryAsk("PUBLISH", "from-" + sender.port(), "news").isEmpty() && !subscriber.isSilent(20));
+                    awaitCalmly().until(
+                            () -> !sender.tryAsk("PUBLISH", "from-" + sender.port(), "news").isEmpty() && !subscriber.isSilent(20));
                 }
             }
         }
@@ -90,7 +92,7 @@ class BusPasswordWithOthersTest {
             TrialNode ours = cluster.node(1);
             TrialNode target = cluster.node(2);
             source.addSlots(0, 16_384);
-            await().until(() -> source.accepts("SET", "key", "value"));
+            awaitCalmly().until(() -> source.accepts("SET", "key", "value"));
             run("add-node", ours, source, "--replica");
             run("failover", ours);
             awaitAllLinks(List.of(source, ours));
@@ -124,7 +126,7 @@ class BusPasswordWithOthersTest {
             RedisTools.cli(folder, "-a", PASSWORD, "--cluster", "create", addresses.get(0), addresses.get(1), addresses.get(2));
             cluster.node(0).order("ACL", "SETUSER", "shop", "on", ">own");
             RedisTools.cli(folder, "-a", PASSWORD, "--cluster", "add-node", addresses.get(3), addresses.get(0));
-            await().until(() -> cluster.node(3).accepts("AUTH", "shop", "own"));
+            awaitCalmly().until(() -> cluster.node(3).accepts("AUTH", "shop", "own"));
             awaitAllLinks(cluster.nodes());
             for (TrialNode node : cluster.nodes()) {
                 assertThat(Files.readString(node.log())).doesNotContain(REFUSAL, "does not prove the password");

@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import static io.granary.tools.trial.Polls.awaitCalmly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -86,7 +87,7 @@ class UpgradeStoryTest extends ClusterStories {
         }
         for (TrialNode primary : cluster.primaries()) {
             TrialNode replica = cluster.replicaOf(primary);
-            await().untilAsserted(
+            awaitCalmly().untilAsserted(
                     () -> assertThat(replica.ask("DEBUG", "DIGEST")).as("seed %d", seed).isEqualTo(primary.ask("DEBUG", "DIGEST")));
         }
         assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
@@ -117,10 +118,10 @@ class UpgradeStoryTest extends ClusterStories {
         TrialNode target = cluster.primaries().stream().filter(node -> !node.program().equals(source.program())).findFirst()
                 .orElse(owners.anotherThan(SLOT_OF_SAMPLES));
         // the target may still delete the keys that it had before
-        await().until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT_OF_SAMPLES).equals("0"));
+        awaitCalmly().until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT_OF_SAMPLES).equals("0"));
         assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT_OF_SAMPLES, SLOT_OF_SAMPLES, "NODE",
                 target.ask("CLUSTER", "MYID"))).isEqualTo("OK");
-        await().until(() -> owners.of(SLOT_OF_SAMPLES) == target);
+        awaitCalmly().until(() -> owners.of(SLOT_OF_SAMPLES) == target);
         owners.awaitAgreement();
     }
 

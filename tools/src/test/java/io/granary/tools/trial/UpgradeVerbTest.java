@@ -1,7 +1,7 @@
 package io.granary.tools.trial;
 
+import static io.granary.tools.trial.Polls.awaitCalmly;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
@@ -143,7 +143,7 @@ class UpgradeVerbTest extends ClusterStories {
         TrialNode old = new TrialNode(redis, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
         old.start();
         try {
-            await().until(old::answers);
+            awaitCalmly().until(old::answers);
             String shortfall = old.address() + " runs redis";
             assertThat(Run.expecting(0, "add-node", old.address().toString(), any, "--replica").err()).contains(shortfall);
             assertThat(Run.expecting(0, "status", any).out()).contains("Promise: falls short: " + shortfall).doesNotContain("differs");
@@ -151,7 +151,7 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(Run.expecting(0, "promise", any, "on").out()).contains(shortfall);
 
             Run.expecting(0, "del-node", any, old.address().toString());
-            await().untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains("Promise: linearizable"));
+            awaitCalmly().untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains("Promise: linearizable"));
         } finally {
             old.kill();
         }
@@ -167,9 +167,9 @@ class UpgradeVerbTest extends ClusterStories {
         String address = old.address().toString();
         old.start();
         try {
-            await().until(old::answers);
+            awaitCalmly().until(old::answers);
             Run.expecting(0, "add-node", address, any, "--replica", "--primary-id", primary.ask("CLUSTER", "MYID"));
-            await().untilAsserted(() -> assertThat(Run.of("promise", any).out())
+            awaitCalmly().untilAsserted(() -> assertThat(Run.of("promise", any).out())
                     .contains("Promise: linearizable").doesNotContain("falls short"));
 
             Run.expecting(0, "failover", any, address, "--timeout", PATIENCE_SECONDS);
