@@ -9,9 +9,8 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /** Who owns which slot in the eyes of each node of a cluster, and who holds keys of slots that are not its own. */
 final class SlotOwners {
@@ -41,16 +40,16 @@ final class SlotOwners {
         return cluster.primaries().stream().filter(node -> node != owner).findFirst().orElseThrow();
     }
 
-    private static Map<Integer, String> seenBy(TrialNode node) throws IOException {
-        Map<Integer, String> owners = new TreeMap<>();
+    /** The ID of the owner of each slot; empty if it has none. */
+    private static List<String> seenBy(TrialNode node) throws IOException {
+        String[] owners = new String[Slot.COUNT];
+        Arrays.fill(owners, "");
         for (NodeEntry entry : TrialCluster.view(node)) {
             for (SlotRange range : entry.slots()) {
-                for (int slot = range.first(); slot <= range.last(); slot++) {
-                    owners.put(slot, entry.id());
-                }
+                Arrays.fill(owners, range.first(), range.last() + 1, entry.id());
             }
         }
-        return owners;
+        return Arrays.asList(owners);
     }
 
     /** Waits until every slot has an owner, and the same one in the eyes of all nodes. */
@@ -59,8 +58,8 @@ final class SlotOwners {
     }
 
     private boolean agree() throws IOException {
-        Map<Integer, String> first = seenBy(cluster.nodes().getFirst());
-        boolean same = first.size() == Slot.COUNT;
+        List<String> first = seenBy(cluster.nodes().getFirst());
+        boolean same = !first.contains("");
         for (TrialNode node : cluster.nodes()) {
             same &= seenBy(node).equals(first);
         }
@@ -81,7 +80,7 @@ final class SlotOwners {
         List<String> left = new ArrayList<>();
         for (TrialNode node : cluster.nodes()) {
             String leader = cluster.ownerOf(node).ask("CLUSTER", "MYID");
-            Map<Integer, String> owners = seenBy(node);
+            List<String> owners = seenBy(node);
             try (Connection connection = Connection.open(node.address(), SECONDS * 1000)) {
                 for (int slot = slots.first(); slot <= slots.last(); slot++) {
                     connection.send("CLUSTER", "COUNTKEYSINSLOT", slot);
