@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,7 +48,8 @@ class RedisCliFixTest extends ClusterStories {
         Run.expecting(0, "promise", cluster.nodes().getFirst().address().toString(), promise);
         slot++;
         SlotOwners owners = new SlotOwners(cluster);
-        List<String> keys = IntStream.range(0, COUNTERS).mapToObj(i -> TrialCluster.tagOf(slot) + i).toList();
+        String tag = TrialCluster.tagOf(slot);
+        List<String> keys = IntStream.range(0, COUNTERS).mapToObj(i -> tag + i).toList();
         interruptMigration(owners.of(slot), owners.anotherThan(slot), keys, moved);
 
         Writer load = new Writer(PACE_NANOS, number -> List.of("INCR", keys.get(number % COUNTERS)));
@@ -65,9 +67,9 @@ class RedisCliFixTest extends ClusterStories {
         }
         System.out.println(tool + ", " + moved + " keys moved, promise " + promise + ": " + load.count() + " increments, errors "
                 + load.errors().collect(Collectors.groupingBy(error -> error.split(" ", 2)[0], Collectors.counting())));
+        Map<String, List<Ack<Integer>>> acks = load.history().acks().stream().collect(Collectors.groupingBy(ack -> load.key(ack.write())));
         for (String key : keys) {
-            List<Long> replies = load.history().acks().stream().filter(ack -> load.key(ack.write()).equals(key)).map(Ack::reply)
-                    .map(Long::valueOf).toList();
+            List<Long> replies = acks.getOrDefault(key, List.of()).stream().map(Ack::reply).map(Long::valueOf).toList();
             assertThat(replies).as(key).doesNotHaveDuplicates().allMatch(reply -> reply > START);
             assertThat(RedisTools.get(cluster, key)).as(key).asLong().isGreaterThanOrEqualTo((long) START + replies.size());
         }
