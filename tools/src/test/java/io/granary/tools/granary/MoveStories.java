@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.Slot;
 import io.granary.tools.backup.Backup;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -131,9 +133,11 @@ abstract class MoveStories {
                 "1", "--weight", empty + "=" + weight, classic ? "--classic" : "--replace").toArray(String[]::new);
         Path log = folder.resolve("granary.log");
         Process killed = CliProcess.start(log, words);
-        boolean begun = Deadline.inSeconds(SECONDS).await(() -> !emptied().slots().isEmpty() || !killed.isAlive());
-        killed.destroyForcibly().waitFor();
-        assertThat(begun).as(Files.readString(log)).isTrue();
+        try {
+            await().atMost(SECONDS, TimeUnit.SECONDS).until(() -> !emptied().slots().isEmpty() || !killed.isAlive());
+        } finally {
+            killed.destroyForcibly().waitFor();
+        }
         if (classic) {
             assertThat(emptied().slots().size()).as("killed in the middle\n" + Files.readString(log)).isLessThan(share);
         }

@@ -2,6 +2,7 @@ package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.SlotRange;
 import io.granary.tools.client.Address;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -84,7 +86,7 @@ class ClassicMoveStoriesTest extends ThreeShards {
             assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > 100)).isTrue();
             Process cli = CliProcess.start(folder.resolve("reshard.log"), command);
             int left = before - OUR_KEYS * percent / 100;
-            assertThat(Deadline.inSeconds(SECONDS).await(() -> Integer.parseInt(from.ask("DBSIZE")) <= left)).isTrue();
+            awaitKeysLeft(from, left);
             boolean early = cli.isAlive();
             cli.destroyForcibly().onExit().join();
             Run again = Run.expecting(0, command);
@@ -129,8 +131,14 @@ class ClassicMoveStoriesTest extends ThreeShards {
     private void dies(Victim victim, int percent) throws IOException {
         dies(victim, percent + " %", (from, _, slots, before) -> {
             int left = before - slots.size() * FILLING * percent / 100;
-            return Deadline.inSeconds(SECONDS).await(() -> Integer.parseInt(from.ask("DBSIZE")) <= left);
+            awaitKeysLeft(from, left);
+            return true;
         });
+    }
+
+    /** Polls more often than a {@link Deadline}, so that the migration still runs afterwards. */
+    private static void awaitKeysLeft(TrialNode source, int keys) {
+        await().atMost(SECONDS, TimeUnit.SECONDS).until(() -> Integer.parseInt(source.ask("DBSIZE")) <= keys);
     }
 
     /** The moment at which the victim is killed. Returns false if it does not come. */

@@ -1,9 +1,12 @@
 package io.granary.tools.trial;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
@@ -15,6 +18,8 @@ import java.util.function.IntConsumer;
 final class SentinelTrials {
 
     private static final int TIMEOUT_MS = 60_000;
+    /** The resolution of the measured outage. */
+    private static final Duration POLL = Duration.ofMillis(25);
     private static final int WARM_WRITES = 1000;
     private static final long PACE_NANOS = 1_000_000;
     private static final String COUNTER = "counter";
@@ -51,10 +56,11 @@ final class SentinelTrials {
                 WatchedServer.await("the writer does not get going", () -> acknowledged.get() > WARM_WRITES);
                 long struck = System.nanoTime();
                 fault.accept(victim);
-                WatchedServer.await("no replica takes over", () -> {
-                    int next = server.primary(sentinel);
-                    return next != victim && ask(server, next, "SET", "probe", 1).equals("OK");
-                });
+                await("a replica takes over").pollInSameThread().pollInterval(POLL).atMost(Duration.ofMillis(TIMEOUT_MS))
+                        .ignoreExceptionsInstanceOf(IOException.class).until(() -> {
+                            int next = server.primary(sentinel);
+                            return next != victim && ask(server, next, "SET", "probe", 1).equals("OK");
+                        });
                 seconds = (System.nanoTime() - struck) / 1e9;
             }
             Uninterruptibles.joinUninterruptibly(writer);
