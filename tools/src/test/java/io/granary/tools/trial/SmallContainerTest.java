@@ -170,6 +170,7 @@ class SmallContainerTest {
             } catch (Exception | AssertionError failure) {
                 for (TrialNode node : cluster.nodes()) {
                     System.out.println((node.isRunning() ? "runs: " : "HAS ENDED: ") + node.lastWords());
+                    System.out.println(node.tryAsk("INFO", "replication", "memory"));
                 }
                 System.out.println(event.getKey() + " has failed: " + failure);
                 throw failure;
