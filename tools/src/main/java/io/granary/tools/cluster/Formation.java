@@ -11,6 +11,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Finding.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -209,7 +210,7 @@ public final class Formation {
                 Stream.concat(survey.shardOf(owner).stream(), empty.stream().filter(node -> owner.equals(primaries.get(node)))).toList();
         List<NodeReport> remaining = empty.stream().filter(node -> !primaries.containsKey(node)).toList();
         primaries.putAll(new ReplicaPlacement<NodeReport>(owners, shards, NodeReport::location).assign(remaining));
-        return primaries;
+        return Collections.unmodifiableMap(primaries);
     }
 
     /** Whether every node knows all others well enough to become a replica of one of them. */
