@@ -45,10 +45,6 @@ class OperationsTest {
         programs = TestDistribution.builtOrIn(folder.resolve("distribution"), REPOSITORY);
     }
 
-    /**
-     * One story at a time, because each starts many JVMs. Side by side on two cores, nodes wait so long for the processor that they miss
-     * the node timeout of the page, and the commands their own timeouts.
-     */
     @TestFactory
     Stream<DynamicTest> theManualIsTrue() throws IOException {
         return Story.of(PAGES).stream()

@@ -3,8 +3,10 @@ package io.granary.tools.docs;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
@@ -40,6 +42,11 @@ final class Shell implements AutoCloseable {
     /** A replica of the page gets its data at once, where others could come in the next five seconds and share them. */
     private static final String AT_ONCE = "repl-diskless-sync-delay 0\n";
 
+    /**
+     * All test JVMs together have one shell at a time, because each starts many JVMs. Side by side on two cores, nodes wait so long for the
+     * processor that they miss the node timeout of the page, and the commands their own timeouts.
+     */
+    private final FileChannel turn;
     private final Path folder;
     private final Path programs;
     private final Path remote;
@@ -60,6 +67,8 @@ final class Shell implements AutoCloseable {
             Path file = Files.writeString(remote.resolve(program.getKey()), program.getValue());
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
         }
+        turn = FileChannel.open(Path.of("target", "shell.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        turn.lock();
     }
 
     /** What a command did. */
@@ -120,7 +129,7 @@ final class Shell implements AutoCloseable {
     /** Ends every process that works in this shell's folder. */
     @Override
     public void close() throws IOException {
-        try (Stream<Path> processes = Files.list(Path.of("/proc"))) {
+        try (turn; Stream<Path> processes = Files.list(Path.of("/proc"))) {
             processes.filter(process -> process.getFileName().toString().matches("\\d+")).filter(this::isOurs)
                     .forEach(process -> ProcessHandle.of(Long.parseLong(process.getFileName().toString()))
                             .ifPresent(Shell::end));
