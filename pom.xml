@@ -640,8 +640,9 @@
       <id>system</id>
       <properties>
         <granary.full-build>package</granary.full-build>
-        <!-- Many of these tests wait for sockets and timeouts. With more forks, the heartbeats of waiting clusters starve the other tests. -->
-        <granary.test.node-forks>3</granary.test.node-forks>
+        <!-- Many of these tests wait for sockets and timeouts. -->
+        <granary.test.node-forks>4</granary.test.node-forks>
+        <granary.test.tools-forks>3</granary.test.tools-forks>
         <granary.test.verify-only>false</granary.test.verify-only>
         <granary.test.slow-packages>none</granary.test.slow-packages>
         <granary.tier>system</granary.tier>
