@@ -80,13 +80,8 @@ public final class RedisTools {
         Path out = Files.createTempFile(folder, "redis-cli", ".out");
         Process process = start(cli, out, arguments);
         try {
-            // It hangs only if it prints nothing, because it prints a dot for each key that it migrates. JUnit limits the whole time.
-            long printedBytes = 0;
-            while (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
-                if (Files.size(out) == printedBytes) {
-                    process.destroyForcibly();
-                }
-                printedBytes = Files.size(out);
+            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
             }
             int code = process.waitFor();
             String text = Files.readString(out, StandardCharsets.UTF_8).replaceAll("\u001b\\[[0-9;]*m", "");
@@ -95,7 +90,6 @@ public final class RedisTools {
             }
             return text;
         } catch (InterruptedException e) {
-            process.destroyForcibly();
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }

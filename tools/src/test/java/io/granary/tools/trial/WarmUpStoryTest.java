@@ -3,23 +3,16 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.tools.cluster.WarmUps;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.text.ParsePosition;
-import java.time.Duration;
-import java.time.LocalDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /** Planned changes bring a new process no clients before its rehearsal has ended. The log of the node shows the order. */
 class WarmUpStoryTest extends ClusterStories {
 
     private static final String ENDED = "The JIT warm-up has ended";
-    private static final DateTimeFormatter LOG_TIME = DateTimeFormatter.ofPattern("dd MMM yyyy HH:mm:ss.SSS", Locale.ENGLISH);
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
 
@@ -41,7 +34,7 @@ class WarmUpStoryTest extends ClusterStories {
             assertThat(Run.expecting(1, "upgrade", any, "--run", operator.script() + " {node}", "--same-version",
                     "--timeout", PATIENCE_SECONDS).out()).contains("Waiting for the JIT warm-up of " + any);
         }
-        assertAfterWarmUp(replica, "Manual failover user request accepted");
+        assertThat(Files.readString(replica.log())).containsSubsequence(ENDED, "Manual failover user request accepted");
 
         TrialNode added = cluster.nodes().getFirst();
         replica.ask("CLUSTER", "FORGET", TrialCluster.view(replica).stream().filter(node -> !node.myself()).findAny().orElseThrow().id());
@@ -50,21 +43,6 @@ class WarmUpStoryTest extends ClusterStories {
         cluster.awaitRunning();
         Run.expecting(0, "add-node", added.address().toString(), any, "--timeout", PATIENCE_SECONDS);
         Run.expecting(0, "rebalance", any, "--use-empty-primaries", "--yes", "--timeout", PATIENCE_SECONDS);
-        assertAfterWarmUp(added, "New slot import job created");
-    }
-
-    /** On a busy machine, a warm-up may outlast the longest time for which a change waits. */
-    private static void assertAfterWarmUp(TrialNode node, String event) throws IOException {
-        String process = node.pid() + ":";
-        List<String> log = Files.readAllLines(node.log()).stream().filter(line -> line.startsWith(process)).toList();
-        String first = log.stream().filter(line -> line.contains(event)).findFirst()
-                .orElseThrow(() -> new AssertionError(event + " is missing in " + log));
-        if (Duration.between(timeOf(log.getFirst()), timeOf(first)).toMillis() < WarmUps.LIMIT_MS) {
-            assertThat(log.subList(0, log.indexOf(first))).anyMatch(line -> line.contains(ENDED));
-        }
-    }
-
-    private static LocalDateTime timeOf(String line) {
-        return LocalDateTime.from(LOG_TIME.parse(line, new ParsePosition(line.indexOf(' ') + 1)));
+        assertThat(Files.readString(added.log())).containsSubsequence(ENDED, "New slot import job created");
     }
 }
