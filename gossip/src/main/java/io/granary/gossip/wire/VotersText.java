@@ -42,7 +42,7 @@ public final class VotersText {
         return String.join(",", of(stored.list()), of(stored.promised()), of(stored.accepted()), of(stored.witnesses()));
     }
 
-    /** This and {@link #ids} run for most heartbeats. Streams would take several times as long until C2 has compiled them. */
+    /** This and {@link #ids} run for most heartbeats, often before C2 has compiled them, so they avoid streams. */
     static String of(Collection<NodeId> ids) {
         StringJoiner text = new StringJoiner("+");
         for (NodeId id : ids) {
