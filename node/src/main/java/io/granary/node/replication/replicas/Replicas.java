@@ -365,6 +365,9 @@ public final class Replicas {
 
     /** Sets whose syncs are refused, because other nodes may have more data than this one. */
     public void refuseSyncs(Refused whose) {
+        if (whose == Refused.NONE && refused != Refused.NONE) {
+            quorum.restartTimeout();
+        }
         refused = whose;
     }
 

@@ -322,6 +322,14 @@ public final class WriteQuorumGate implements QuorumContext {
         }
     }
 
+    /** Called when a restarted primary stops refusing its replicas. Its first clients then wait for them instead of being rejected. */
+    void restartTimeout() {
+        synchronized (lock) {
+            stuck = false;
+            setLacksQuorum(false);
+        }
+    }
+
     /** Called when a replica has acknowledged an offset. */
     void acknowledged() {
         if (active) {
