@@ -1,7 +1,6 @@
 package io.granary.node.simulation;
 
 import io.granary.node.simulation.hooks.Hooks;
-import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.ObjectInputStream;
@@ -21,8 +20,12 @@ final class SimulatedJvm {
 
     /** A failed play leaves the memory of its nodes, so a new process begins after so many of them. */
     private static final int FAILURES_PER_PROCESS = 100;
-    /** The second compiler works for some minutes, and then doubles the speed. */
-    private static final int SEEDS_FOR_SECOND_COMPILER = 250;
+    /**
+     * Plays have a flat profile, so C2 compiles thousands of methods. With its defaults, that pays off only after ten minutes. With little
+     * inlining and few loop optimizations, it does after one.
+     */
+    private static final List<String> FAST_COMPILATION = List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=400", "-XX:MaxInlineLevel=6",
+            "-XX:LoopOptsCount=5", "-XX:LoopUnrollLimit=0", "-XX:-UseSuperWord", "-XX:-DoEscapeAnalysis");
     private static final Path MEMORY = Path.of("/dev/shm");
     private static final long MEMORY_BYTES_MIN = 2L << 30;
 
@@ -108,9 +111,7 @@ final class SimulatedJvm {
                 "-Dio.netty.transport.noNative=true", "-Dio.netty.tryReflectionSetAccessible=true", "-Dio.netty.jfr.enabled=false",
                 "-Dio.netty.allocator.type=unpooled", "-Dio.netty.leakDetection.level=disabled", "-Dio.netty.machineId=02:00:00:00:00:01",
                 "-Dio.netty.processId=1"));
-        if (Integer.getInteger("granary.seeds", 0) < SEEDS_FOR_SECOND_COMPILER && Tier.current() != Tier.SOAK && !SweepRun.PLAYS_ALL) {
-            words.add("-XX:TieredStopAtLevel=1");
-        }
+        words.addAll(FAST_COMPILATION);
         System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))
                 .forEach(name -> words.add("-D" + name + "=" + System.getProperty(name)));
         // simulated time does not depend on the machine's load

@@ -26,8 +26,6 @@ final class SweepRun extends SimulatedRun {
     /** Beyond the tier verify, a sample is so many times larger. The seeds of a test share it. */
     private static final int SYSTEM_FACTOR = 6;
 
-    static final boolean PLAYS_ALL = SAMPLE.equals(ALL) && CASE == null;
-
     @Override
     List<String> playAll(Class<?> type, Method method) {
         Swept swept = method.getAnnotation(Swept.class);
