@@ -118,7 +118,7 @@
     <granary.test.one-heap>3g</granary.test.one-heap>
     <!-- The tier of the tests, and their tags. The profiles "system" and "soak" choose the other tiers. -->
     <granary.tier>verify</granary.tier>
-    <granary.tags>!system &amp; !soak</granary.tags>
+    <granary.tags>!system &amp; !soak &amp; !checks</granary.tags>
     <granary.seed>1</granary.seed>
     <!-- JUnit interrupts a test after this time, unless the test has its own @Timeout. tools/test reads the first such line. -->
     <granary.test.timeout>10m</granary.test.timeout>
@@ -659,6 +659,7 @@
            in src/main. A warning fails the build, and so do lines over 140 columns and mixed operators without parentheses. -->
       <id>checks</id>
       <properties>
+        <granary.tags>!system &amp; !soak</granary.tags>
         <granary.test.slow-packages>none</granary.test.slow-packages>
         <errorprone>-Xplugin:ErrorProne
           -XepExcludedPaths:.*.java.(?:${released.classes}).java

@@ -18,8 +18,8 @@ import xml.etree.ElementTree as ElementTree
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 FINDINGS = ".ci/findings.toml"
 POM = ElementTree.parse(ROOT / "pom.xml")
-VERIFY = POM.findtext("{*}properties/{*}granary.tags")
-SYSTEM, SOAK = (POM.findtext("{*}profiles/{*}profile[{*}id='%s']/{*}properties/{*}granary.tags" % name) for name in ["system", "soak"])
+CHECKS, SYSTEM, SOAK = (POM.findtext("{*}profiles/{*}profile[{*}id='%s']/{*}properties/{*}granary.tags" % name)
+                        for name in ["checks", "system", "soak"])
 ORDINARY = f"({SOAK}) & !scale & !swept"
 RELEASE = "release"
 
@@ -71,7 +71,7 @@ class Test:
             return SYSTEM in self.selected_by and self.owner.startswith("tools.docker.")
         if "optimized" in self.tags and self.module != "tools":
             return SYSTEM in self.selected_by and self.module in ["slots", "node"]
-        return bool({VERIFY, SYSTEM} & self.selected_by)
+        return bool({CHECKS, SYSTEM} & self.selected_by)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -123,7 +123,7 @@ def discover():
     compile_tests()
     path = f"target/junit-platform-console-standalone.jar:{os.environ['TEST_CLASSPATH']}"
     lines = output(f"{output('bin/jdk25')}/bin/java", "-XX:TieredStopAtLevel=1", "-cp", path, ".ci/ListTests.java",
-                   VERIFY, SYSTEM, ORDINARY, "scale", "swept", RELEASE)
+                   CHECKS, SYSTEM, ORDINARY, "scale", "swept", RELEASE)
     return sorted({Test(module, owner.removeprefix("io.granary."), method, frozenset(tags.split()), frozenset(selected_by))
                    for module, owner, method, tags, *selected_by in (line.split("\t") for line in lines.splitlines())},
                   key=lambda test: (test.owner, test.method))

@@ -60,7 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the rules of ARCHITECTURE.md that the compiler cannot check. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("system")
+@Tag("checks")
 class ArchitectureTest {
 
     private static final String[] BELOW_NODE = {"io.granary.resp..", "io.granary.slots..", "io.granary.modules..", "io.granary.lua..",
