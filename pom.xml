@@ -112,9 +112,8 @@
     <granary.test.slow-packages>following|kubernetes|monitoring|operator|sites|surplus|trial</granary.test.slow-packages>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.options>-XX:TieredStopAtLevel=1</granary.test.options>
-    <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. The second compiler
-         takes code that runs 20 times as often as it would usually wait for. -->
-    <granary.test.one-jvm>-Djunit.jupiter.execution.parallel.enabled=true -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent -Djunit.jupiter.execution.parallel.config.strategy=fixed -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3 -XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000</granary.test.one-jvm>
+    <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. -->
+    <granary.test.one-jvm>-Djunit.jupiter.execution.parallel.enabled=true -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent -Djunit.jupiter.execution.parallel.config.strategy=fixed -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3 @../.mvn/fast-c2.args</granary.test.one-jvm>
     <granary.test.one-heap>3g</granary.test.one-heap>
     <!-- The tier of the tests, and their tags. The profiles "system" and "soak" choose the other tiers. -->
     <granary.tier>verify</granary.tier>

@@ -23,8 +23,6 @@ CHECKS, SYSTEM, SOAK = (POM.findtext("{*}profiles/{*}profile[{*}id='%s']/{*}prop
 ORDINARY = f"({SOAK}) & !scale & !swept"
 RELEASE = "release"
 
-# C2 compiles only the hottest code, as in the tests of slots. With its defaults, it takes a third of the CPU time of a short step.
-C2_THRESHOLDS = " ".join(re.findall(r"-XX:Tier4\w+=\d+", POM.findtext("{*}properties/{*}granary.test.one-jvm")))
 SWEEP_SECONDS = 60
 # These simulations also play as many seeds as fit into so many seconds.
 SIMULATION_SECONDS = {
@@ -146,9 +144,9 @@ def build():
 
 
 def junit(name, selector, tags, tests, options="-Dgranary.seeds=usual", **fields):
-    # A test of speed or allocations waits for C2.
-    thresholds = "" if any("optimized" in test.tags for test in tests) else C2_THRESHOLDS
-    options = f"-XX:TieredStopAtLevel=4 {thresholds} -Xmx6g -Dgranary.tier=soak -Dgranary.seed=$SEED {options} {OPTIONS.get(selector, '')}"
+    # A test of speed or allocations needs all optimizations of C2. They would take a third of the CPU time of a short step.
+    compiler = "-XX:TieredStopAtLevel=4" if any("optimized" in test.tags for test in tests) else "@../.mvn/fast-c2.args"
+    options = f"{compiler} -Xmx6g -Dgranary.tier=soak -Dgranary.seed=$SEED {options} {OPTIONS.get(selector, '')}"
     return Step(name, f"TEST_TAGS={shlex.quote(tags)} TEST_OPTS=\"{' '.join(options.split())}\" tools/test {shlex.quote(selector)}",
                 tuple(tests), **fields)
 

@@ -20,12 +20,6 @@ final class SimulatedJvm {
 
     /** A failed play leaves the memory of its nodes, so a new process begins after so many of them. */
     private static final int FAILURES_PER_PROCESS = 100;
-    /**
-     * Plays have a flat profile, so C2 compiles thousands of methods. With its defaults, that pays off only after ten minutes. With little
-     * inlining and few loop optimizations, it does after one.
-     */
-    private static final List<String> FAST_COMPILATION = List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=400", "-XX:MaxInlineLevel=6",
-            "-XX:LoopOptsCount=5", "-XX:LoopUnrollLimit=0", "-XX:-UseSuperWord", "-XX:-DoEscapeAnalysis");
     private static final Path MEMORY = Path.of("/dev/shm");
     private static final long MEMORY_BYTES_MIN = 2L << 30;
 
@@ -101,6 +95,7 @@ final class SimulatedJvm {
                 "-XX:ActiveProcessorCount=2", "-XX:+UseSerialGC", "-Xms1g", "-Xmx1g", "-XX:MaxDirectMemorySize=4g",
                 // only for speed; only Linux knows the option for huge pages
                 "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages", "-XX:ReservedCodeCacheSize=240m",
+                "@../.mvn/fast-c2.args",
                 // the standard output belongs to the outcomes
                 "-XX:+DisplayVMOutputToStderr", "-Xlog:disable",
                 "-Djava.io.tmpdir=" + Files.createDirectories(folder.resolve("files")), "-Duser.timezone=UTC",
@@ -111,7 +106,6 @@ final class SimulatedJvm {
                 "-Dio.netty.transport.noNative=true", "-Dio.netty.tryReflectionSetAccessible=true", "-Dio.netty.jfr.enabled=false",
                 "-Dio.netty.allocator.type=unpooled", "-Dio.netty.leakDetection.level=disabled", "-Dio.netty.machineId=02:00:00:00:00:01",
                 "-Dio.netty.processId=1"));
-        words.addAll(FAST_COMPILATION);
         System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))
                 .forEach(name -> words.add("-D" + name + "=" + System.getProperty(name)));
         // simulated time does not depend on the machine's load
