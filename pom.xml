@@ -642,6 +642,7 @@
         <!-- Many of these tests wait for sockets and timeouts. -->
         <granary.test.node-forks>4</granary.test.node-forks>
         <granary.test.tools-forks>3</granary.test.tools-forks>
+        <granary.test.options>@../.mvn/fast-c2.args</granary.test.options>
         <granary.test.verify-only>false</granary.test.verify-only>
         <granary.test.slow-packages>none</granary.test.slow-packages>
         <granary.tier>system</granary.tier>
@@ -652,6 +653,28 @@
         <module>testing/applications/spring-boot-3</module>
         <module>testing/applications/spring-boot-4</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- For a complete run of the tier system: one JVM runs all simulated tests of a module, beside the JVMs of its other tests. -->
+      <id>one-simulator</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <includes><include>Test*, *Test, *Tests, *TestCase, AllSimulations</include></includes>
+                  <systemPropertyVariables>
+                    <granary.suite>io.granary.${project.artifactId}.AllSimulations</granary.suite>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not exempt, and NullAway those of them

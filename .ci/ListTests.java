@@ -5,6 +5,7 @@ import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.TestTag;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.EngineFilter;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TagFilter;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
@@ -28,7 +29,7 @@ void main(String[] expressions) throws IOException {
             };
             LauncherFactory.create().discover(LauncherDiscoveryRequestBuilder.request()
                     .selectors(DiscoverySelectors.selectClasspathRoots(Set.of(module.resolve("target/test-classes"))))
-                    .filters(printer).build());
+                    .filters(EngineFilter.includeEngines("junit-jupiter"), printer).build());
         }
     }
 }

@@ -142,6 +142,16 @@
       <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-suite</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -198,7 +208,7 @@
           <execution>
             <goals><goal>test-jar</goal></goals>
             <configuration>
-              <!-- Of the resources, only those that register GenerousWaits. -->
+              <!-- Of the resources, only those that register GenerousWaits and SimulationSuites. -->
               <includes>
                 <include>io/granary/**</include>
                 <include>junit-platform.properties</include>

@@ -59,7 +59,9 @@ class WarmingNodeTest {
         node.stop();
     }
 
+    /** Watches the log first, because the warm-up pauses for 20 times as long as the node spends on requests. */
     private String logAtTheEnd() {
+        await().atMost(TIMEOUT).until(() -> log.toString(UTF_8).contains("The JIT warm-up has "));
         await().atMost(TIMEOUT).until(() -> InfoText.of(client, "server").number("rehearsing") == 0);
         return log.toString(UTF_8);
     }

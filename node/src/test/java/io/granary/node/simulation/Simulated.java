@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Test
+@Tag(SimulationSuites.TAG)
 @Tag("seeded")
 @ExtendWith(SeedRun.class)
 public @interface Simulated {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Test
+@Tag(SimulationSuites.TAG)
 @Tag("seeded")
 @Tag("either")
 @Tag("swept")

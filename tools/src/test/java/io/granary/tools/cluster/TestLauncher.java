@@ -13,11 +13,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 public final class TestLauncher {
 
     /**
-     * Nodes that live for seconds compile less: only with the first compiler, and only methods with 1,024 calls or a long loop. They see
-     * three processors, so that {@code io-threads auto} is two event loops on any machine.
+     * Nodes that live for seconds compile less: only with the first compiler, with little inlining, and only methods with 1,024 calls or a
+     * long loop. They see three processors, so that {@code io-threads auto} is two event loops on any machine.
      */
     public static final String SHORT_LIFE = "-XX:ActiveProcessorCount=3 "
-            + "-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -XX:Tier3BackEdgeThreshold=10000 -XX:-AOTReplayTraining";
+            + "-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -XX:Tier3BackEdgeThreshold=10000 -XX:-AOTReplayTraining "
+            + "-XX:C1MaxInlineSize=14 -XX:C1MaxInlineLevel=3";
 
     private TestLauncher() {}
 

@@ -1,0 +1,12 @@
+package io.granary.node;
+
+import io.granary.node.simulation.SimulationSuites;
+import org.junit.platform.suite.api.IncludeTags;
+import org.junit.platform.suite.api.SelectPackages;
+import org.junit.platform.suite.api.Suite;
+
+/** See {@link SimulationSuites}. The suite takes long, so its name comes first in the alphabetical order of the tests. */
+@Suite
+@SelectPackages("io.granary.node")
+@IncludeTags(SimulationSuites.TAG)
+class AllSimulations {}
