@@ -127,7 +127,7 @@ public final class Dataset {
      * where that was at the latest. The end of the former ID does not, because a lagging replica renames its history at its own offset.
      */
     public boolean hasLost(String other, long offset) {
-        List<String> later = history.ids().after(other);
+        List<String> later = history.ids().after(other).stream().filter(id -> !HistoryIds.isAlias(id)).toList();
         return offset > 0 && !later.isEmpty() && epochOf(later.getLast(), offset - 1) != ReplicationStatus.NO_EPOCH
                 && later.stream().noneMatch(HistoryIds::isForced);
     }
@@ -489,7 +489,7 @@ public final class Dataset {
     void leaveHistory() {
         // The config epoch may be later than the data of a replica. With it, they would outrank the writes that the replica misses.
         long epoch = condition.replica() ? ids.epochOf(history.ids().id(), history.offset()) : ids.configEpoch();
-        history.renameAlone(ids.from(0, epoch));
+        history.renameAlone(ids.alias(epoch));
     }
 
     /** Gives the history a new ID, so that no replica can continue with it. */

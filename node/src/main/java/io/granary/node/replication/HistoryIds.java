@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * 14 digits   random; in a branch: the mark b0a, 5 digits that name the branch, and 6 random ones;
- *             after a forced promotion, the digits 9 to 11 are the mark f0c
+ *             after a forced promotion, the digits 9 to 11 are the mark f0c, and in an alias a1a
  *  6 digits   the beginning of the shard ID, because the epochs of other shards and clusters mean nothing here
  *  8 digits   the lowest 32 bits of the config epoch of the primary, or its reserved term
  * 12 digits   the lowest 48 bits of the offset
@@ -26,12 +26,15 @@ import org.jspecify.annotations.Nullable;
  * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
  *
  * <p>A <em>forced</em> history records that an operator has given up the writes that it lacks.
+ *
+ * <p>An <em>alias</em> prevents partial syncs, but begins no history: connected nodes keep the former ID, also for later writes.
  */
 public final class HistoryIds implements Supplier<String> {
 
     private static final String BRANCH_MARK = "b0a";
     private static final int BRANCH_DIGITS = 8;
     private static final String FORCED_MARK = "f0c";
+    private static final String ALIAS_MARK = "a1a";
     private static final int SHARD_AT = 14;
     private static final int EPOCH_AT = 20;
     private static final int OFFSET_AT = 28;
@@ -80,6 +83,10 @@ public final class HistoryIds implements Supplier<String> {
     /** Whether an ID has the mark of a forced promotion. */
     static boolean isForced(String id) {
         return id.startsWith(FORCED_MARK, BRANCH_DIGITS);
+    }
+
+    static boolean isAlias(String id) {
+        return id.startsWith(ALIAS_MARK, BRANCH_DIGITS);
     }
 
     /** The branch of the next IDs; empty for none. */
@@ -141,13 +148,22 @@ public final class HistoryIds implements Supplier<String> {
         return view == null ? NO_EPOCH : Math.max(view.myself().configEpoch(), epochOf(currentId.get()));
     }
 
+    /** Another ID for all data of this node, which are of this epoch. */
+    String alias(long epoch) {
+        return from(0, epoch, ALIAS_MARK);
+    }
+
     /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */
     String from(long offset, long epoch) {
+        return from(offset, epoch, forced ? FORCED_MARK : "");
+    }
+
+    private String from(long offset, long epoch, String wantedMark) {
         ClusterView view = cluster.get();
         String random = randomIds.get();
         // without a branch, the random digits must not look like one
         String start = branch().isEmpty() && random.startsWith(BRANCH_MARK) ? "0" : branch();
-        String mark = forced ? FORCED_MARK : isForced(random) ? "0" : "";
+        String mark = wantedMark.isEmpty() && (isForced(random) || isAlias(random)) ? "0" : wantedMark;
         String name = start + random.substring(start.length(), BRANCH_DIGITS) + mark + random.substring(BRANCH_DIGITS + mark.length());
         HexFormat hex = HexFormat.of();
         return view == null || epoch == NO_EPOCH ? name

@@ -248,6 +248,7 @@ class MissingNodesTest {
 
     @Simulated
     void aReplicaKeepsTheWritesThatItsRolledBackPrimaryLacks() throws IOException {
+        start();
         serveFromAnOlderCopy(() -> { });
         assertKeepsItsWrites(r1);
 
@@ -264,6 +265,7 @@ class MissingNodesTest {
 
     @Simulated
     void aReplicaProvesARollbackFromARewrittenFile() throws IOException {
+        start();
         serveFromAnOlderCopy(() -> {
             assertThat(r1.ask("BGREWRITEAOF")).contains("started");
             cluster.await("the rewrite ends", () -> r1.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
@@ -271,8 +273,30 @@ class MissingNodesTest {
         assertKeepsItsWrites(r1);
     }
 
-    private void serveFromAnOlderCopy(Runnable beforeThePowerCut) {
+    @Simulated
+    void aChangedReplicationIdHidesNoRollback() throws IOException {
         start();
+        assertThat(p1.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
+        serveFromAnOlderCopy(() -> { });
+        assertKeepsItsWrites(r1);
+    }
+
+    /** The replica stays connected, and gets the later writes under the old ID. */
+    @Simulated
+    void aChangedReplicationIdIsNoRollback() {
+        start();
+        assertThat(p1.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
+        writeAndSettle();
+        cutThePower();
+        cluster.startAllBut(List.of(r1));
+        awaitValue(p1, "new");
+        r1.start();
+
+        cluster.awaitWhole();
+        cluster.awaitEqualReplicas();
+    }
+
+    private void serveFromAnOlderCopy(Runnable beforeThePowerCut) {
         FolderCopy older = copyWhileRunning(p1);
         writeAndSettle();
         beforeThePowerCut.run();
