@@ -110,7 +110,7 @@
     <granary.test.verify-only>true</granary.test.verify-only>
     <!-- These packages of tools have no test in the tier verify, which therefore compiles only those of their classes that others use. -->
     <granary.test.slow-packages>following|kubernetes|monitoring|operator|sites|surplus|trial</granary.test.slow-packages>
-    <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
+    <!-- In verify, most code runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.options>-XX:TieredStopAtLevel=1</granary.test.options>
     <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. -->
     <granary.test.one-jvm>-Djunit.jupiter.execution.parallel.enabled=true -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent -Djunit.jupiter.execution.parallel.config.strategy=fixed -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3 @../.mvn/fast-c2.args</granary.test.one-jvm>
