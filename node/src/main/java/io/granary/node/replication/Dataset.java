@@ -127,7 +127,7 @@ public final class Dataset {
      * where that was at the latest. The end of the former ID does not, because a lagging replica renames its history at its own offset.
      */
     public boolean hasLost(String other, long offset) {
-        List<String> later = history.ids().after(other).stream().filter(id -> !HistoryIds.isAlias(id)).toList();
+        List<String> later = history.ids().after(other).stream().filter(id -> !ids.isAliasOf(id, other)).toList();
         return offset > 0 && !later.isEmpty() && epochOf(later.getLast(), offset - 1) != ReplicationStatus.NO_EPOCH
                 && later.stream().noneMatch(HistoryIds::isForced);
     }

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>forced</em> history records that an operator has given up the writes that it lacks.
  *
- * <p>An <em>alias</em> prevents partial syncs, but begins no history: connected nodes keep the former ID, also for later writes.
+ * <p>An <em>alias</em> prevents partial syncs, but begins no history: connected nodes keep the former ID, also for later writes. It has
+ * the offset of the former ID, which the append-only file omits if it has named no write.
  */
 public final class HistoryIds implements Supplier<String> {
 
@@ -85,8 +86,18 @@ public final class HistoryIds implements Supplier<String> {
         return id.startsWith(FORCED_MARK, BRANCH_DIGITS);
     }
 
-    static boolean isAlias(String id) {
+    /** Whether an ID is only another name for a former one. */
+    boolean isAliasOf(String id, String former) {
+        return isAlias(id) && beginOf(id) == beginOf(former);
+    }
+
+    private static boolean isAlias(String id) {
         return id.startsWith(ALIAS_MARK, BRANCH_DIGITS);
+    }
+
+    /** The stored bits of the offset at which a history began; 0 if its ID does not tell. */
+    private long beginOf(String id) {
+        return epochOf(id) == NO_EPOCH ? 0 : HexFormat.fromHexDigitsToLong(id, OFFSET_AT, DIGITS);
     }
 
     /** The branch of the next IDs; empty for none. */
@@ -150,7 +161,7 @@ public final class HistoryIds implements Supplier<String> {
 
     /** Another ID for all data of this node, which are of this epoch. */
     String alias(long epoch) {
-        return from(0, epoch, ALIAS_MARK);
+        return from(beginOf(currentId.get()), epoch, forced ? FORCED_MARK : ALIAS_MARK);
     }
 
     /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */

@@ -204,6 +204,31 @@ class DatasetTest {
         assertThat(epoch()).isEqualTo(3);
     }
 
+    @Test
+    void anAliasProvesARollbackIfTheFileLacksTheIdThatItHasReplaced() {
+        assertThat(dataset.hasLost(restartAfterANewIdWithoutWrites(), 1200)).isTrue();
+    }
+
+    @Test
+    void anAliasRecordsAForcedPromotionIfTheFileLacksTheIdThatItHasReplaced() {
+        dataset.forced();
+        assertThat(dataset.hasLost(restartAfterANewIdWithoutWrites(), 2500)).isFalse();
+    }
+
+    /** The node leaves a history at offset 1,000. Its append-only file names only the IDs that have writes. Returns the first of them. */
+    private String restartAfterANewIdWithoutWrites() {
+        cluster = HistoryIdsTest.primary("a", 7);
+        String first = new HistoryIds(this::name, () -> cluster, () -> OWN).from(500, 3);
+        dataset.restore(new ReplicationPoint(first, 1000, 0), false);
+        dataset.changeId();
+        String alias = history.ids().id();
+
+        ids.followBranch();
+        history.follow(ReplicationIds.of(alias).inheriting(first + "=1001"), 2000);
+        dataset.promoted(8);
+        return first;
+    }
+
     private long epoch() {
         return dataset.epochOf(history.ids().id(), history.offset());
     }
