@@ -289,8 +289,11 @@ class NewerServersTest {
             assertThat(ours.text("SET", "key", "of ours")).isEqualTo("OK");
             awaitRole(other, "slave");
             other.awaitLink();
+            // a primary ignores the request of a node that the cluster bus has not yet shown to be its replica
+            await().until(() -> ours.ask("CLUSTER", "REPLICAS", ours.text("CLUSTER", "MYID")).items().size() == 1);
 
             assertThat(other.text("CLUSTER", "FAILOVER")).isEqualTo("OK");
+            await().untilAsserted(() -> assertThat(other.info("replication")).as(ours::log).containsEntry("role", "master"));
             awaitRole(other, "master");
             assertThat(other.text("GET", "key")).isEqualTo("of ours");
         }
