@@ -4,6 +4,7 @@ import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.MemorySize;
 import io.granary.node.log.NodeLog;
+import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.LaunchArguments;
 import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Server;
@@ -33,7 +34,8 @@ public final class Main {
         try {
             MemorySize.requireRoomForProcess(configuration);
             Node node = new Node(configuration, log, Surroundings.MACHINE.with(new ProcessMemory()), shutdown);
-            return configuration.flag("rehearsal").value() ? new WarmingNode(node, WarmUp.Length.DEFAULT) : node;
+            return configuration.flag("rehearsal").value()
+                    ? new WarmingNode(node, WarmUp.Length.DEFAULT, ThreadPriority.BACKGROUND) : node;
         } catch (BadValueException | IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }

@@ -18,11 +18,13 @@ final class WarmingNode implements Server, WarmUp.RealNode {
 
     private final Node node;
     private final WarmUp.Length length;
+    private final ThreadPriority priority;
     private final Foundation base;
 
-    WarmingNode(Node node, WarmUp.Length length) {
+    WarmingNode(Node node, WarmUp.Length length, ThreadPriority priority) {
         this.node = node;
         this.length = length;
+        this.priority = priority;
         base = node.base();
     }
 
@@ -33,7 +35,7 @@ final class WarmingNode implements Server, WarmUp.RealNode {
         WarmUp warmUp = new WarmUp(this, length, base.clock(), base.log());
         base.condition().warmingUpWhile(warmUp::isRunning);
         // the threads of the temporary nodes inherit the priority
-        base.threads().with(ThreadPriority.BACKGROUND).start("warm-up", warmUp);
+        base.threads().with(priority).start("warm-up", warmUp);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.granary.node.kit.InfoText;
 import io.granary.node.kit.Scrape;
 import io.granary.node.kit.TestNode;
 import io.granary.node.log.NodeLog;
+import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.tls.TestCertificates;
@@ -48,7 +49,9 @@ class WarmingNodeTest {
         List<String> words = new ArrayList<>(List.of("--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString()));
         words.addAll(directives);
         Configuration configuration = Configuration.of(words.toArray(String[]::new));
-        node = new WarmingNode(new Node(configuration, NodeLog.open(configuration, log), Surroundings.MACHINE, new Shutdown()), length);
+        Node real = new Node(configuration, NodeLog.open(configuration, log), Surroundings.MACHINE, new Shutdown());
+        // in the background, each request would wait for the tests of the other JVMs
+        node = new WarmingNode(real, length, ThreadPriority.PROMPT);
         node.start();
         client = Connection.to(port);
     }
