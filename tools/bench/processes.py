@@ -9,6 +9,10 @@ import socket
 import subprocess
 import time
 
+# The JVM begins its last compilation of a method after up to 26,000 calls. Until then the compilers rest, although they have not finished.
+# So a warm-up has at least so many steps.
+WARM_UP_STEPS = 30_000
+
 START_SECONDS_MAX = 300
 
 
