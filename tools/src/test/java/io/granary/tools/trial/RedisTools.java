@@ -80,18 +80,29 @@ public final class RedisTools {
         Path out = Files.createTempFile(folder, "redis-cli", ".out");
         Process process = start(cli, out, arguments);
         try {
-            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-            int code = process.waitFor();
+            int code = awaitEnd(process, out);
             String text = Files.readString(out, StandardCharsets.UTF_8).replaceAll("\u001b\\[[0-9;]*m", "");
             if (well && code != 0) {
                 throw new IOException("redis-cli " + List.of(arguments) + " failed:\n" + text);
             }
             return text;
         } catch (InterruptedException e) {
+            process.destroyForcibly();
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
+    }
+
+    /** Kills the process if it stops reporting progress. Moving thousands of keys takes minutes if other tests occupy the cores. */
+    private static int awaitEnd(Process process, Path out) throws IOException, InterruptedException {
+        long printed = 0;
+        while (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+            long before = printed;
+            printed = Files.size(out);
+            if (printed == before) {
+                process.destroyForcibly();
+            }
+        }
+        return process.exitValue();
     }
 }
