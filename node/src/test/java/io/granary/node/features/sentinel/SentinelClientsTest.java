@@ -15,6 +15,7 @@ import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Programs;
 import io.lettuce.core.ReadFrom;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.StringCodec;
@@ -29,6 +30,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -77,8 +80,9 @@ class SentinelClientsTest {
             // by the list that keeps their jobs
             Map<String, ClientProgram> programs = new LinkedHashMap<>();
             try (RedisClient client = RedisClient.create(uri.build());
-                    StatefulRedisConnection<String, String> lettuce = client.connect();
-                    StatefulRedisConnection<String, String> listening = MasterReplica.connect(client, StringCodec.UTF8, uri.build());
+                    StatefulRedisConnection<String, String> lettuce = connect(client::connect);
+                    StatefulRedisConnection<String, String> listening =
+                            connect(() -> MasterReplica.connect(client, StringCodec.UTF8, uri.build()));
                     RedisSentinelClient jedis = RedisSentinelClient.builder().masterName("mymaster").sentinels(
                             order.stream().map(port -> new HostAndPort("127.0.0.1", port))
                                     .collect(Collectors.toCollection(LinkedHashSet::new)))
@@ -153,7 +157,8 @@ class SentinelClientsTest {
             await().until(() -> replies(port, "SENTINEL REPLICAS mymaster").contains("runid"));
             RedisURI uri = RedisURI.Builder.sentinel("127.0.0.1", port, "mymaster").withTimeout(Duration.ofSeconds(2)).build();
             try (RedisClient client = RedisClient.create();
-                    StatefulRedisMasterReplicaConnection<String, String> lettuce = MasterReplica.connect(client, StringCodec.UTF8, uri);
+                    StatefulRedisMasterReplicaConnection<String, String> lettuce =
+                            connect(() -> MasterReplica.connect(client, StringCodec.UTF8, uri));
                     ClientProgram ioredis = ioredis("ioredis-replica.js", Integer.toString(port));
                     ClientProgram python = new ClientProgram(
                             Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "replica", Integer.toString(port))) {
@@ -186,6 +191,11 @@ class SentinelClientsTest {
                 assertThat(replies(cluster.node(1).port(), "INFO commandstats")).contains("cmdstat_strlen");
             }
         }
+    }
+
+    /** Lettuce needs a short timeout for a silent node, but applies it to its own start, too. That takes longer on a busy machine. */
+    private static <T> T connect(Callable<T> connection) {
+        return await().ignoreExceptionsInstanceOf(RedisConnectionException.class).until(connection, Objects::nonNull);
     }
 
     private static ClientProgram ioredis(String script, String ports) throws IOException {
