@@ -657,6 +657,10 @@
     <profile>
       <!-- For a complete run of the tier system: one JVM runs all simulated tests of a module, beside the JVMs of its other tests. -->
       <id>one-simulator</id>
+      <properties>
+        <!-- The simulator always needs a core, and its tests would end last beside three other JVMs. -->
+        <granary.test.node-forks>3</granary.test.node-forks>
+      </properties>
       <build>
         <plugins>
           <plugin>
