@@ -526,6 +526,7 @@ final class SetSlotCommand implements AutoCloseable {
         CompletableFuture<Output.Answer> ordered = services.order(request(wish));
         return ordered.thenRun(Uncaught.reporting(() -> {
             condition.delays().release(hold);
+            strays.forgetIfClosedHere(wish.slot());
             news.end(wish.change(), ordered.resultNow().error() == null);
         })).thenCompose(_ -> ordered);
     }

@@ -33,6 +33,13 @@ final class StraySlots {
         update(SlotSet.of(slot));
     }
 
+    /** Forgets a slot that has closed in this shard. A slot migration may take it away before the next tick, and deletes its keys. */
+    synchronized void forgetIfClosedHere(int slot) {
+        if (services.view().isOfMyShard(slot) && !open().contains(slot)) {
+            wereOpen = wereOpen.minus(SlotSet.of(slot));
+        }
+    }
+
     synchronized void tick() {
         SlotSet open = open();
         update(wereOpen.minus(open));
