@@ -80,7 +80,7 @@ class SentinelClientsTest {
             // by the list that keeps their jobs
             Map<String, ClientProgram> programs = new LinkedHashMap<>();
             try (RedisClient client = RedisClient.create(uri.build());
-                    StatefulRedisConnection<String, String> lettuce = connect(client::connect);
+                    StatefulRedisConnection<String, String> lettuce = client.connect();
                     StatefulRedisConnection<String, String> listening =
                             connect(() -> MasterReplica.connect(client, StringCodec.UTF8, uri.build()));
                     RedisSentinelClient jedis = RedisSentinelClient.builder().masterName("mymaster").sentinels(
@@ -157,8 +157,7 @@ class SentinelClientsTest {
             await().until(() -> replies(port, "SENTINEL REPLICAS mymaster").contains("runid"));
             RedisURI uri = RedisURI.Builder.sentinel("127.0.0.1", port, "mymaster").withTimeout(Duration.ofSeconds(2)).build();
             try (RedisClient client = RedisClient.create();
-                    StatefulRedisMasterReplicaConnection<String, String> lettuce =
-                            connect(() -> MasterReplica.connect(client, StringCodec.UTF8, uri));
+                    StatefulRedisMasterReplicaConnection<String, String> lettuce = MasterReplica.connect(client, StringCodec.UTF8, uri);
                     ClientProgram ioredis = ioredis("ioredis-replica.js", Integer.toString(port));
                     ClientProgram python = new ClientProgram(
                             Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "replica", Integer.toString(port))) {
