@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.testing.GranaryTest;
 import io.granary.testing.TestCluster;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
@@ -22,6 +23,7 @@ class CartTest {
     static final ClusterClientOptions OPTIONS = ClusterClientOptions.builder()
             .topologyRefreshOptions(ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(1)).build())
             .nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty())
+            .timeoutOptions(TimeoutOptions.enabled(Duration.ofSeconds(30)))
             .build();
 
     record Cart(RedisAdvancedClusterCommands<String, String> redis, String key) {
@@ -37,7 +39,10 @@ class CartTest {
 
     @Test
     void theCartSurvivesTheDeathOfItsPrimary(TestCluster cluster, URI address) {
-        try (RedisClusterClient client = RedisClusterClient.create(RedisURI.create(address))) {
+        RedisURI seed = RedisURI.create(address);
+        // A topology refresh waits this long for a failed node, so commands must wait longer.
+        seed.setTimeout(Duration.ofSeconds(10));
+        try (RedisClusterClient client = RedisClusterClient.create(seed)) {
             client.setOptions(OPTIONS);
             Cart cart = new Cart(client.connect().sync(), "cart:42");
             cart.add("book");

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.PropertiesPropertySource;
@@ -102,7 +103,7 @@ class ClientsPageTest {
         start("celery", "-app.py", lines -> lines + IN_CELERY, Programs.find(PYTHON).toString());
         assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/Accounts.java")))
                 .containsIgnoringWhitespaces(lines("jedis"), lines("unconfirmed"));
-        try (AnnotationConfigApplicationContext context = spring(); Accounts accounts = accounts(cluster);
+        try (AnnotationConfigApplicationContext context = spring(_ -> { }); Accounts accounts = accounts(cluster);
                 RedisClient lettuce = RedisClient.create(lines("lettuce-sentinel").strip())) {
             ValueOperations<String, String> values = context.getBean(StringRedisTemplate.class).opsForValue();
             add("spring", values::set, key -> String.valueOf(values.get(key)));
@@ -117,6 +118,23 @@ class ClientsPageTest {
                     .filteredOn(name -> !clients.containsKey(name)).containsExactly("spring-class", "unconfirmed");
             attachToFirstSentinel("go-sentinel", nodes);
             surviveAKill(cluster, victim);
+        }
+    }
+
+    @Test
+    void springSurvivesAKillDuringATopologyRefresh(TestCluster cluster) throws IOException {
+        useDataPorts(cluster.nodes());
+        EmbeddedNode victim = cluster.primaryOf("cart");
+        UnansweredRequests unanswered = new UnansweredRequests();
+        try (AnnotationConfigApplicationContext context = spring(resources -> resources.nettyCustomizer(unanswered))) {
+            ValueOperations<String, String> values = context.getBean(StringRedisTemplate.class).opsForValue();
+            values.set("cart", "book");
+            assertThat(unanswered.fromNextTopologyRefresh(victim.port())).succeedsWithin(OUTAGE_MAX);
+            Future<String> cart = CompletableFuture.supplyAsync(() -> String.valueOf(values.get("cart")), Thread.ofVirtual()::start);
+
+            cluster.kill(victim);
+
+            assertThat(cart).succeedsWithin(OUTAGE_MAX).isEqualTo("book");
         }
     }
 
@@ -156,13 +174,14 @@ class ClientsPageTest {
         return new Accounts(cluster.nodes().stream().map(node -> new HostAndPort("127.0.0.1", node.port())).collect(Collectors.toSet()));
     }
 
-    private AnnotationConfigApplicationContext spring() throws IOException {
+    private AnnotationConfigApplicationContext spring(ClientResourcesBuilderCustomizer resources) throws IOException {
         assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/RedisConfiguration.java"))).endsWith(lines("spring-class"));
         Properties properties = new Properties();
         properties.load(new StringReader(lines("spring")));
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("page", properties));
         context.register(DataRedisAutoConfiguration.class, RedisConfiguration.class);
+        context.registerBean(ClientResourcesBuilderCustomizer.class, () -> resources);
         context.refresh();
         return context;
     }

@@ -1,7 +1,10 @@
 package io.granary.testing;
 
+import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.models.partitions.RedisClusterNode.NodeFlag;
+import io.lettuce.core.protocol.CommandType;
+import io.lettuce.core.protocol.RedisCommand;
 import org.springframework.boot.data.redis.autoconfigure.LettuceClientOptionsBuilderCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -14,5 +17,16 @@ class RedisConfiguration {
     LettuceClientOptionsBuilderCustomizer leaveOutFailedNodes() {
         return options -> ((ClusterClientOptions.Builder) options)
                 .nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty());
+    }
+
+    /** Otherwise a topology refresh waits for a failed node until the application's requests have timed out. */
+    @Bean
+    LettuceClientOptionsBuilderCustomizer limitTopologyRefresh() {
+        return options -> options.timeoutOptions(TimeoutOptions.builder().timeoutSource(new TimeoutOptions.TimeoutSource() {
+            @Override
+            public long getTimeout(RedisCommand<?, ?, ?> command) {
+                return command.getType() == CommandType.CLUSTER || command.getType() == CommandType.INFO ? 3_000 : 10_000;
+            }
+        }).build());
     }
 }
