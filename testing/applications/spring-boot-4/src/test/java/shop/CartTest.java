@@ -11,6 +11,8 @@ import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.sync.RedisAdvancedClusterCommands;
 import io.lettuce.core.cluster.models.partitions.RedisClusterNode.NodeFlag;
+import io.lettuce.core.protocol.CommandType;
+import io.lettuce.core.protocol.RedisCommand;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -23,8 +25,17 @@ class CartTest {
     static final ClusterClientOptions OPTIONS = ClusterClientOptions.builder()
             .topologyRefreshOptions(ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(1)).build())
             .nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty())
-            .timeoutOptions(TimeoutOptions.enabled(Duration.ofSeconds(30)))
+            .timeoutOptions(TimeoutOptions.builder().timeoutSource(new Timeouts()).build())
             .build();
+
+    /** A topology refresh must stop waiting for a killed node before the application's commands do. */
+    static class Timeouts extends TimeoutOptions.TimeoutSource {
+
+        @Override
+        public long getTimeout(RedisCommand<?, ?, ?> command) {
+            return command.getType() == CommandType.CLUSTER || command.getType() == CommandType.INFO ? 3_000 : 60_000;
+        }
+    }
 
     record Cart(RedisAdvancedClusterCommands<String, String> redis, String key) {
 
@@ -39,10 +50,7 @@ class CartTest {
 
     @Test
     void theCartSurvivesTheDeathOfItsPrimary(TestCluster cluster, URI address) {
-        RedisURI seed = RedisURI.create(address);
-        // A topology refresh waits this long for a failed node, so commands must wait longer.
-        seed.setTimeout(Duration.ofSeconds(10));
-        try (RedisClusterClient client = RedisClusterClient.create(seed)) {
+        try (RedisClusterClient client = RedisClusterClient.create(RedisURI.create(address))) {
             client.setOptions(OPTIONS);
             Cart cart = new Cart(client.connect().sync(), "cart:42");
             cart.add("book");

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -180,6 +181,7 @@ class ClientsPageTest {
         properties.load(new StringReader(lines("spring")));
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("page", properties));
+        context.getBeanFactory().setConversionService(ApplicationConversionService.getSharedInstance());
         context.register(DataRedisAutoConfiguration.class, RedisConfiguration.class);
         context.registerBean(ClientResourcesBuilderCustomizer.class, () -> resources);
         context.refresh();
