@@ -165,6 +165,33 @@ class SpoolingTest {
         assertFullSyncsAfterStall(1);
     }
 
+    /** The next attempt would meet as many writes. */
+    @Simulated
+    void aFullSyncOutlastsMoreWritesThanTheDatasetHas() {
+        configure("rdb-key-save-delay", "10000");
+        LoadingReplicaTest.forceFullSync(primary);
+        cluster.await("the snapshot begins", () -> figure("current_save_keys_processed") > 0);
+        assertThat(replica.host().pause()).isTrue();
+        writeTwiceTheDiskLimit();
+        assertFullSyncsAfterStall(1);
+    }
+
+    @Simulated
+    void aStalledReplicaGetsAFullSyncIfThatIsShorterThanTheLog() {
+        cluster.await("R1 has acknowledged its full sync", () -> primary.ask("INFO", "replication")
+                .contains("state=online,offset=" + figure("master_repl_offset") + ","));
+        assertThat(replica.host().pause()).isTrue();
+        writeTwiceTheDiskLimit();
+        assertFullSyncsAfterStall(1);
+    }
+
+    private void writeTwiceTheDiskLimit() {
+        long limit = Math.max(DATA_BYTES, figure("repl_buffer_limit"));
+        for (int round = 0; round < 2 * limit / DATA_BYTES; round++) {
+            overwrite(Integer.toString(round % 10));
+        }
+    }
+
     @Simulated
     void aSaveFailsIfNeitherMemoryNorDiskTakeItsCopies() {
         configure("rdb-key-save-delay", "1000000");

@@ -77,6 +77,8 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     /** Whether the replica has acknowledged an offset. It may do so before this node regards it as online. */
     private volatile boolean acknowledged;
     private volatile boolean loading;
+    /** From the start of the snapshot until the replica acknowledges an offset while no bytes wait on disk for it. */
+    private volatile boolean inFullSync;
     private volatile long fsyncedOffset;
     private volatile boolean syncsEachWrite;
     private volatile long safeOffset;
@@ -357,7 +359,8 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     private void place(LogReader from) {
-        sender.place(from, replicas.spools().open(new UnsentLog(from, replicas.settings(), this::maySlowWriters, sender::sendSoon)));
+        UnsentLog unsent = new UnsentLog(from, replicas.settings(), this::maySlowWriters, () -> inFullSync, sender::sendSoon);
+        sender.place(from, replicas.spools().open(unsent));
     }
 
     // ---- partial sync ----
@@ -387,6 +390,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
             if (terms.snapshotOnly()) {
                 from.close();
             } else {
+                inFullSync = !silent;
                 place(from);
             }
             if (!silent) {
@@ -530,6 +534,9 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         acknowledged = true;
         loading = false;
         if (phase == Phase.ONLINE) {
+            if (inFullSync && sender.diskBytes() == 0) {
+                inFullSync = false;
+            }
             sender.start();
             replicas.quorum().acknowledged();
             replicas.acknowledgements().acknowledged();

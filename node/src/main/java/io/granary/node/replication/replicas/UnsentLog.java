@@ -6,8 +6,16 @@ import io.netty.buffer.ByteBuf;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The part of the log that is buffered in memory for one replica. The backlog is kept in any case, so it is never spilled to disk. */
-record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slowsWriters, Runnable wake) implements Spool.Source {
+/**
+ * The part of the log that is buffered in memory for one replica. The backlog is kept in any case, so it is never spilled to disk.
+ *
+ * @param inFullSync whether the replica has yet to receive the log that was spilled during its full sync
+ */
+record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slowsWriters, BooleanSupplier inFullSync, Runnable wake)
+        implements Spool.Source {
+
+    /** A full sync gets more disk space, because a further attempt would meet as many writes. */
+    private static final int FULL_SYNC_FACTOR = 4;
 
     @Override
     public @Nullable ByteBuf next() {
@@ -31,7 +39,7 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
 
     @Override
     public long diskBytesMax() {
-        return settings.diskBytesMax();
+        return Math.min(settings.diskBytesMax(), Long.MAX_VALUE / FULL_SYNC_FACTOR) * (inFullSync.getAsBoolean() ? FULL_SYNC_FACTOR : 1);
     }
 
     @Override

@@ -45,7 +45,7 @@ class LogSenderTest {
         connection.run(() -> {
             LogReader reader = log.reader(0);
             ReplicaSettings settings = new ReplicaSettings(Configuration.of(), () -> 0);
-            sender.place(reader, TestSpools.withoutDisk().open(new UnsentLog(reader, settings, () -> true, sender::sendSoon)));
+            sender.place(reader, TestSpools.withoutDisk().open(new UnsentLog(reader, settings, () -> true, () -> false, sender::sendSoon)));
             sender.start();
         });
     }
