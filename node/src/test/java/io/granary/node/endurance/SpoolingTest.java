@@ -167,27 +167,38 @@ class SpoolingTest {
 
     /** The next attempt would meet as many writes. */
     @Simulated
-    void aFullSyncOutlastsMoreWritesThanTheDatasetHas() {
+    void aFullSyncMayExceedTheDiskLimitUntilItHasCaughtUp() {
         configure("rdb-key-save-delay", "10000");
         LoadingReplicaTest.forceFullSync(primary);
         cluster.await("the snapshot begins", () -> figure("current_save_keys_processed") > 0);
         assertThat(replica.host().pause()).isTrue();
-        writeTwiceTheDiskLimit();
+        long limit = diskLimit();
+        overwriteBytes(limit + limit / 4);
+        replica.host().resume();
+        cluster.await("R1 acknowledges its snapshot", () -> primary.ask("INFO", "replication").matches("(?s).*online,offset=[1-9].*"));
+        assertThat(replica.host().pause()).isTrue();
+        overwriteBytes(2L * DATA_BYTES);
+        assertThat(figure("spool_disk_bytes")).isGreaterThan(limit);
         assertFullSyncsAfterStall(1);
     }
 
     @Simulated
-    void aStalledReplicaGetsAFullSyncIfThatIsShorterThanTheLog() {
-        cluster.await("R1 has acknowledged its full sync", () -> primary.ask("INFO", "replication")
-                .contains("state=online,offset=" + figure("master_repl_offset") + ","));
+    void aReplicaThatHadCaughtUpIsDisconnectedAtTheDiskLimit() {
+        cluster.await("R1 has acknowledged all writes", () -> primary.ask("INFO", "replication")
+                .contains("online,offset=" + figure("master_repl_offset") + ","));
         assertThat(replica.host().pause()).isTrue();
-        writeTwiceTheDiskLimit();
+        long limit = diskLimit();
+        overwriteBytes(limit + 2L * DATA_BYTES);
+        assertThat(figure("spool_written_bytes")).isBetween(limit, limit + DATA_BYTES);
         assertFullSyncsAfterStall(1);
     }
 
-    private void writeTwiceTheDiskLimit() {
-        long limit = Math.max(DATA_BYTES, figure("repl_buffer_limit"));
-        for (int round = 0; round < 2 * limit / DATA_BYTES; round++) {
+    private long diskLimit() {
+        return Math.max(DATA_BYTES, figure("repl_buffer_limit"));
+    }
+
+    private void overwriteBytes(long bytes) {
+        for (int round = 0; round < Math.ceilDiv(bytes, DATA_BYTES); round++) {
             overwrite(Integer.toString(round % 10));
         }
     }

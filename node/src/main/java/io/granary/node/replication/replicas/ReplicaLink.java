@@ -77,7 +77,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     /** Whether the replica has acknowledged an offset. It may do so before this node regards it as online. */
     private volatile boolean acknowledged;
     private volatile boolean loading;
-    /** From the start of the snapshot until the replica acknowledges an offset while no bytes wait on disk for it. */
+    /** From the start of the snapshot until the replica acknowledges an offset while few bytes wait for it. */
     private volatile boolean inFullSync;
     private volatile long fsyncedOffset;
     private volatile boolean syncsEachWrite;
@@ -534,7 +534,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         acknowledged = true;
         loading = false;
         if (phase == Phase.ONLINE) {
-            if (inFullSync && sender.diskBytes() == 0) {
+            if (inFullSync && sender.behind() <= WriteThrottle.WAITING_BYTES_MIN) {
                 inFullSync = false;
             }
             sender.start();

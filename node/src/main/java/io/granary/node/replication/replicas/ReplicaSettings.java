@@ -15,6 +15,8 @@ import java.util.function.LongSupplier;
 /** The directives about replicas. */
 final class ReplicaSettings {
 
+    private static final int FULL_SYNC_FACTOR = 4;
+
     private final BooleanSetting diskless;
     private final LongSetting delaySeconds;
     private final LongSetting together;
@@ -151,6 +153,11 @@ final class ReplicaSettings {
     /** How many bytes may wait on disk for a replica. Beyond the size of the data, a full sync is shorter. */
     long diskBytesMax() {
         return Math.max(fittedDataBytes, output.hard());
+    }
+
+    /** The same for a replica in a full sync. It gets more, because a further attempt would meet as many writes. */
+    long fullSyncDiskBytesMax() {
+        return Math.min(diskBytesMax(), Long.MAX_VALUE / FULL_SYNC_FACTOR) * FULL_SYNC_FACTOR;
     }
 
     private long atLeastBacklog(long bytes) {

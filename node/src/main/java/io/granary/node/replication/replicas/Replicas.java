@@ -166,13 +166,13 @@ public final class Replicas {
         return settings.output();
     }
 
-    /** How many bytes may wait for a distant replica; null if none is connected. */
+    /** How many bytes may wait for a distant replica in a full sync; null if none is connected. */
     public OutputBufferLimits.@Nullable Limit distantLimit() {
         if (Arrays.stream(links.all()).noneMatch(link -> link.terms().distant())) {
             return null;
         }
         OutputBufferLimits.Limit limit = settings.output();
-        long onDisk = settings.limitsOnlyMemory() && !spools.isRefused() ? settings.diskBytesMax() : 0;
+        long onDisk = settings.limitsOnlyMemory() && !spools.isRefused() ? settings.fullSyncDiskBytesMax() : 0;
         return new OutputBufferLimits.Limit(limit.hard() + onDisk, limit.soft() + onDisk, limit.softSeconds());
     }
 

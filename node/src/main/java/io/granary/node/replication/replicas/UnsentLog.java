@@ -9,13 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of the log that is buffered in memory for one replica. The backlog is kept in any case, so it is never spilled to disk.
  *
- * @param inFullSync whether the replica has yet to receive the log that was spilled during its full sync
+ * @param inFullSync whether the replica is in a full sync, or has yet to catch up with the writes during it
  */
 record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slowsWriters, BooleanSupplier inFullSync, Runnable wake)
         implements Spool.Source {
-
-    /** A full sync gets more disk space, because a further attempt would meet as many writes. */
-    private static final int FULL_SYNC_FACTOR = 4;
 
     @Override
     public @Nullable ByteBuf next() {
@@ -39,7 +36,7 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
 
     @Override
     public long diskBytesMax() {
-        return Math.min(settings.diskBytesMax(), Long.MAX_VALUE / FULL_SYNC_FACTOR) * (inFullSync.getAsBoolean() ? FULL_SYNC_FACTOR : 1);
+        return inFullSync.getAsBoolean() ? settings.fullSyncDiskBytesMax() : settings.diskBytesMax();
     }
 
     @Override
